@@ -1,4 +1,4 @@
-//! The client: one method for each call. Every call opens its own connection and carries the credentials.
+//! The client, which makes any call; `calls` has the typed ones. Every call opens its own connection and carries the credentials.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -7,13 +7,11 @@ use std::time::Duration;
 use hyper::body::Incoming;
 
 use crate::error::Refusal;
+use crate::read_error::ReadError;
 use crate::stream::{self, Events, Streamed};
 use crate::transport::{self, TransportError};
 use crate::wire::{self, Answer, Argument, Value};
-use crate::xml::ReadError;
-use crate::{
-    Credentials, Element, Endpoint, Error, Host, Object, Pool, RaftState, RaftStatus, User, Zone, document,
-};
+use crate::{Credentials, Element, Endpoint, Error, Object, Pool};
 
 /// Unless [`Client::with_timeout`] sets another.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -30,26 +28,6 @@ const LARGE_PAGE: i32 = 2500;
 
 /// Objects that two pages have in common, because deleted ones move others to the page before.
 const OVERLAP: i32 = 50;
-
-/// The user that a call is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UserRef {
-    /// The caller; oned's `-1`.
-    Caller,
-    /// The user with this number.
-    Id(i32),
-}
-
-/// What an operator can set a host to: `enum Status` in OpenNebula 7.4.0's `src/rm/api/HostAPI.h`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HostStatus {
-    /// Monitored, and gets new virtual machines.
-    Enabled = 0,
-    /// Only monitored.
-    Disabled = 1,
-    /// Not monitored.
-    Offline = 2,
-}
 
 /// Calls oned at one endpoint as one user. Cheap to make; no connection is kept.
 #[derive(Clone)]
@@ -127,107 +105,6 @@ impl Client {
     #[must_use]
     pub fn endpoint(&self) -> &Endpoint {
         &self.endpoint
-    }
-
-    /// `one.system.version`: oned's release, such as `7.0.2`. Like every call, it needs valid credentials and the database.
-    pub async fn system_version(&self) -> Result<String, Error> {
-        self.call_for_text("one.system.version", &[]).await
-    }
-
-    /// `one.user.info`: a user's identity.
-    pub async fn user_info(&self, user: UserRef) -> Result<User, Error> {
-        let id = match user {
-            UserRef::Caller => -1,
-            UserRef::Id(id) => id,
-        };
-        self.call_for("one.user.info", &[Argument::Int(id)], document::user)
-            .await
-    }
-
-    /// `one.user.passwd`: a new password for a user. oned hashes it for the driver `core`; every other driver stores the
-    /// text unchanged, so `server_cipher` needs the SHA-256 of the secret, as 64 hexadecimal digits (`User::set_password`
-    /// in OpenNebula 7.0.2's `src/um/User.cc`).
-    ///
-    /// # Errors
-    /// oned refuses empty passwords, white space, and more bytes than the driver takes, as [`Error::Action`].
-    pub async fn user_passwd(&self, user: i32, password: &str) -> Result<(), Error> {
-        self.change("one.user.passwd", user, &[Argument::Text(password)])
-            .await
-    }
-
-    /// `one.zone.raftstatus`: the state of this oned in its zone. Followers answer for themselves.
-    pub async fn raft_state(&self) -> Result<RaftState, Error> {
-        Ok(self.raft_status().await?.state)
-    }
-
-    /// The same with the number of the server.
-    pub async fn raft_status(&self) -> Result<RaftStatus, Error> {
-        self.call_for("one.zone.raftstatus", &[], document::raft).await
-    }
-
-    /// `one.hostpool.info`: every host that the caller may see. [`Client::objects`] needs less memory.
-    pub async fn host_pool(&self) -> Result<Vec<Host>, Error> {
-        self.call_for("one.hostpool.info", &[], document::hosts).await
-    }
-
-    /// The zone of this oned: `one.system.config` has its number, and `one.zone.info` the rest.
-    pub async fn own_zone(&self) -> Result<Zone, Error> {
-        let id = self
-            .call_for("one.system.config", &[], document::own_zone)
-            .await?;
-        self.zone(id).await
-    }
-
-    /// `one.zone.info`.
-    pub async fn zone(&self, id: i32) -> Result<Zone, Error> {
-        self.call_for("one.zone.info", &[Argument::Int(id)], document::zone)
-            .await
-    }
-
-    /// `one.zone.enable`: a disabled zone refuses all calls that change something, but for those about zones (`Request::execute` in
-    /// OpenNebula 7.0.2's `src/rm/Request.cc`).
-    pub async fn zone_enable(&self, zone: i32, is_enabled: bool) -> Result<(), Error> {
-        self.change("one.zone.enable", zone, &[Argument::Bool(is_enabled)])
-            .await
-    }
-
-    /// `one.zone.update`: adds attributes to a zone, or replaces those of the same names.
-    pub async fn zone_update(&self, zone: i32, attributes: &str) -> Result<(), Error> {
-        const MERGE: i32 = 1;
-        self.change(
-            "one.zone.update",
-            zone,
-            &[Argument::Text(attributes), Argument::Int(MERGE)],
-        )
-        .await
-    }
-
-    /// `one.host.allocate`: registers a host with its drivers for monitoring and virtualization, and returns its number.
-    pub async fn host_allocate(
-        &self,
-        name: &str,
-        im_mad: &str,
-        vm_mad: &str,
-        cluster: i32,
-    ) -> Result<i32, Error> {
-        let arguments = [
-            Argument::Text(name),
-            Argument::Text(im_mad),
-            Argument::Text(vm_mad),
-            Argument::Int(cluster),
-        ];
-        self.call_for_id("one.host.allocate", &arguments).await
-    }
-
-    /// `one.host.status`.
-    pub async fn host_status(&self, host: i32, status: HostStatus) -> Result<(), Error> {
-        self.change("one.host.status", host, &[Argument::Int(status as i32)])
-            .await
-    }
-
-    /// `one.host.delete`: oned refuses while the host has virtual machines.
-    pub async fn host_delete(&self, host: i32) -> Result<(), Error> {
-        self.change("one.host.delete", host, &[]).await
     }
 
     /// Calls `visit` once for each object of a pool, of all users, while they arrive. Of a pool with pages, the objects change between
@@ -327,7 +204,7 @@ impl Client {
     }
 
     /// Makes a call that changes an object, and answers with its number.
-    async fn change(
+    pub(crate) async fn change(
         &self,
         method: &'static str,
         object: i32,
@@ -341,7 +218,7 @@ impl Client {
     }
 
     /// Makes a call that answers with a text, and reads that.
-    async fn call_for<T>(
+    pub(crate) async fn call_for<T>(
         &self,
         method: &'static str,
         arguments: &[Argument<'_>],

@@ -48,7 +48,7 @@ impl Credentials {
             return Err(CredentialsError::ColonInUser);
         }
         for (field, text) in [("the user's name", &user), ("the password", &password)] {
-            if let Some(character) = crate::xml::inexpressible(text) {
+            if let Some(character) = one_objects::xml::inexpressible(text) {
                 return Err(CredentialsError::Inexpressible(field, u32::from(character)));
             }
         }

@@ -3,7 +3,11 @@
 
 use std::fmt;
 
-use crate::xml::{self, Element, ReadError, is_space, shorten};
+use one_objects::xml::{Element, is_space, shorten};
+use one_objects::{host, raft, zone};
+
+use crate::read_error::ReadError;
+use crate::shape::Shape as _;
 
 /// A user, as `one.user.info` describes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,42 +46,6 @@ impl fmt::Debug for StoredPassword {
     }
 }
 
-/// The state of a server in its zone: `enum State` in OpenNebula 7.0.2's `include/RaftManager.h`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum RaftState {
-    /// The only server.
-    Solo,
-    /// Wants to become the leader.
-    Candidate,
-    /// Copies what the leader writes.
-    Follower,
-    /// Writes for all.
-    Leader,
-    /// Any other number.
-    Unknown(i32),
-}
-
-impl RaftState {
-    /// Whether this server may change something.
-    #[must_use]
-    pub fn leads(self) -> bool {
-        matches!(self, Self::Solo | Self::Leader)
-    }
-}
-
-impl From<i32> for RaftState {
-    fn from(number: i32) -> Self {
-        match number {
-            0 => Self::Solo,
-            1 => Self::Candidate,
-            2 => Self::Follower,
-            3 => Self::Leader,
-            other => Self::Unknown(other),
-        }
-    }
-}
-
 /// A server, as `one.zone.raftstatus` describes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -85,7 +53,9 @@ pub struct RaftStatus {
     /// Its number in the zone; -1 for the only one.
     pub server_id: i32,
     /// Whether it leads.
-    pub state: RaftState,
+    pub state: raft::State,
+    /// In a federation, the last record of the master's log that it has.
+    pub federation_index: Option<u64>,
 }
 
 /// A hypervisor, as `one.hostpool.info` describes it.
@@ -97,38 +67,7 @@ pub struct Host {
     /// The name or address at which oned reaches it.
     pub name: String,
     /// What oned knows about it.
-    pub state: HostState,
-}
-
-/// `enum HostState` in OpenNebula 7.0.2's `include/Host.h`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum HostState {
-    /// Not monitored yet.
-    Init,
-    /// Gets new virtual machines.
-    Monitored,
-    /// Its monitoring has failed.
-    Error,
-    /// Only monitored.
-    Disabled,
-    /// Not monitored.
-    Offline,
-    /// Any other number.
-    Unknown(i32),
-}
-
-impl From<i32> for HostState {
-    fn from(number: i32) -> Self {
-        match number {
-            0 => Self::Init,
-            2 => Self::Monitored,
-            3 => Self::Error,
-            4 => Self::Disabled,
-            8 => Self::Offline,
-            other => Self::Unknown(other),
-        }
-    }
+    pub state: host::State,
 }
 
 /// A zone, as `one.zone.info` describes it.
@@ -156,7 +95,7 @@ impl Zone {
 
 /// Reads a `<USER>` document.
 pub(crate) fn user(xml: &str) -> Result<User, ReadError> {
-    let user = xml::parse(xml)?.named("USER")?;
+    let user = Element::parse(xml)?.named("USER")?;
     Ok(User {
         id: number(&user, "ID")?,
         name: text(&user, "NAME")?.to_owned(),
@@ -169,16 +108,17 @@ pub(crate) fn user(xml: &str) -> Result<User, ReadError> {
 
 /// Reads a `<RAFT>` document.
 pub(crate) fn raft(xml: &str) -> Result<RaftStatus, ReadError> {
-    let raft = xml::parse(xml)?.named("RAFT")?;
+    let raft = Element::parse(xml)?.named("RAFT")?;
     Ok(RaftStatus {
         server_id: number(&raft, "SERVER_ID")?,
         state: number(&raft, "STATE")?.into(),
+        federation_index: raft.number("FEDLOG_INDEX"),
     })
 }
 
 /// Reads a `<HOST_POOL>` document.
 pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, ReadError> {
-    let pool = xml::parse(xml)?.named("HOST_POOL")?;
+    let pool = Element::parse(xml)?.named("HOST_POOL")?;
     let host = |host: &Element| {
         Ok(Host {
             id: number(host, "ID")?,
@@ -195,7 +135,7 @@ pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, ReadError> {
 
 /// Reads the number of oned's own zone from its configuration. It is 0 without a federation.
 pub(crate) fn own_zone(xml: &str) -> Result<i32, ReadError> {
-    let configuration = xml::parse(xml)?.named("OPENNEBULA_CONFIGURATION")?;
+    let configuration = Element::parse(xml)?.named("OPENNEBULA_CONFIGURATION")?;
     let federation = configuration
         .children
         .iter()
@@ -208,14 +148,14 @@ pub(crate) fn own_zone(xml: &str) -> Result<i32, ReadError> {
     }
 }
 
-/// Reads a `<ZONE>` document. 0 is `ENABLED` in `enum ZoneState` of OpenNebula 7.0.2's `include/Zone.h`.
+/// Reads a `<ZONE>` document.
 pub(crate) fn zone(xml: &str) -> Result<Zone, ReadError> {
-    let zone = xml::parse(xml)?.named("ZONE")?;
+    let zone = Element::parse(xml)?.named("ZONE")?;
     let template = zone.children.iter().find(|child| child.name == "TEMPLATE");
     let attributes = template.iter().flat_map(|template| &template.children);
     Ok(Zone {
         id: number(&zone, "ID")?,
-        is_enabled: number(&zone, "STATE")? == 0,
+        is_enabled: zone::State::from(number(&zone, "STATE")?) == zone::State::Enabled,
         attributes: attributes
             .map(|attribute| (attribute.name.clone(), attribute.text.clone()))
             .collect(),
@@ -240,6 +180,7 @@ fn number(element: &Element, name: &str) -> Result<i32, ReadError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{HostState, RaftState};
 
     #[test]
     fn finds_fields_in_any_order_between_others() {

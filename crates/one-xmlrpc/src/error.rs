@@ -2,8 +2,10 @@
 
 use std::fmt;
 
+use one_objects::xml::shorten;
+
+use crate::read_error::ReadError;
 use crate::transport::TransportError;
-use crate::xml::ReadError;
 
 /// Why a call gave no value.
 ///
@@ -77,6 +79,42 @@ pub enum Error {
         "the master has accepted the change, but has not replicated it to this zone: see `onepod status`"
     )]
     NotReplicated,
+    /// One object of a pool cannot be read. oned sends each object as its database has it.
+    #[error("{method}: the answer cannot be read: {object}: {reason}")]
+    #[non_exhaustive]
+    UnreadableObject {
+        /// The method that was called.
+        method: &'static str,
+        /// The objects after it were not read either.
+        object: ObjectName,
+        /// As that of [`Error::Malformed`].
+        reason: String,
+    },
+}
+
+/// An object, such as `VM 7`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ObjectName {
+    /// The root element of its document, such as `VM` or `VNET`.
+    pub element: String,
+    /// oned's number for it.
+    pub id: i32,
+}
+
+impl ObjectName {
+    pub(crate) fn new(element: &str, id: i32) -> Self {
+        Self {
+            element: shorten(element),
+            id,
+        }
+    }
+}
+
+impl fmt::Display for ObjectName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.element, self.id)
+    }
 }
 
 fn origin(authority: &str) -> String {
@@ -109,8 +147,17 @@ impl Error {
     }
 
     pub(crate) fn malformed(method: &'static str, cause: impl Into<ReadError>) -> Self {
-        let reason = cause.into().to_string();
-        Self::Malformed { method, reason }
+        match cause.into() {
+            ReadError::InObject(object, cause) => Self::UnreadableObject {
+                method,
+                object,
+                reason: cause.to_string(),
+            },
+            cause => Self::Malformed {
+                method,
+                reason: cause.to_string(),
+            },
+        }
     }
 
     /// The error for oned's `code` and `message`.

@@ -2,10 +2,10 @@
 
 use std::str::FromStr;
 
-use quick_xml::events::Event;
+use one_objects::xml::Token;
 
-use crate::stream::{Events, text};
-use crate::xml::ReadError;
+use crate::read_error::ReadError;
+use crate::stream::Events;
 
 /// A pool that oned answers a call with.
 #[derive(Clone, Copy, Debug)]
@@ -26,21 +26,26 @@ pub struct Pool {
 /// The wanted values of one object, in the order of the document.
 #[derive(Debug, Default)]
 pub struct Object {
+    paths: &'static [&'static str],
     values: Vec<(usize, String)>,
 }
 
 impl Object {
-    /// The last value of the wanted path with this number. Empty ones count as missing.
+    /// The value of the wanted path with this number. Empty ones count as missing.
+    ///
+    /// Of a list, such as the records of a history, that is the last. Of the object's own elements, it is the first: a tenant's template
+    /// can add others of the same name.
     #[must_use]
     pub fn get(&self, wanted: usize) -> Option<&str> {
-        let mut values = self.values.iter().rev();
-        let found = values.find(|(number, _)| *number == wanted);
+        let mut values = self.values.iter().filter(|(number, _)| *number == wanted);
+        let is_own = self.paths.get(wanted).is_some_and(|path| !path.contains('/'));
+        let found = if is_own { values.next() } else { values.next_back() };
         found
             .map(|(_, value)| value.trim())
             .filter(|value| !value.is_empty())
     }
 
-    /// The last value of the wanted path with this number, if it has that form.
+    /// The same, if it has that form.
     #[must_use]
     pub fn parse<T: FromStr>(&self, wanted: usize) -> Option<T> {
         self.get(wanted)?.parse().ok()
@@ -65,42 +70,58 @@ impl Pool {
     /// Says what is wrong with the document; `visit` has seen the objects before it.
     pub(crate) async fn read(
         &self,
+        document: Events,
+        visit: impl FnMut(&Object),
+    ) -> Result<usize, ReadError> {
+        let mut object = Object {
+            paths: self.wanted,
+            values: Vec::new(),
+        };
+        let outcome = self.read_into(&mut object, document, visit).await;
+        let id = self.wanted.iter().position(|path| *path == "ID");
+        outcome.map_err(|error| error.in_object(self.element, id.and_then(|id| object.parse(id))))
+    }
+
+    /// After an error, `object` has the values of the object that was being read.
+    async fn read_into(
+        &self,
+        object: &mut Object,
         mut document: Events,
         mut visit: impl FnMut(&Object),
     ) -> Result<usize, ReadError> {
-        let mut object = Object::default();
         let mut path = String::new();
         let mut count = 0;
         // The value that gets the text, while its element is open.
         let mut current = None;
         loop {
             match document.next().await? {
-                (2, Event::Start(start)) if start.name().as_ref() != self.element => {
+                (2, Token::Open(tag)) if tag.name() != self.element => {
                     return Err(ReadError::ExtraInPool(self.element));
                 }
-                (3.., Event::Start(start)) => {
+                (3.., Token::Open(tag)) => {
                     path.push('/');
-                    path.push_str(start.name().as_ref());
+                    path.push_str(tag.name());
                     current = self.wanted.iter().position(|wanted| *wanted == &path[1..]);
                     let value = current.map(|number| (number, String::new()));
                     object.values.extend(value);
                 }
-                (1, Event::End(_)) => {
-                    visit(&object);
+                (1, Token::Close) => {
+                    visit(object);
                     object.values.clear();
                     document.allow_more();
                     count += 1;
                 }
-                (2.., Event::End(_)) => {
+                (2.., Token::Close) => {
                     path.truncate(path.rfind('/').unwrap_or(0));
                     current = None;
                 }
-                (_, Event::Eof) => return Ok(count),
-                (_, event) => {
+                (_, Token::Text(text)) => {
                     if let (Some(_), Some((_, value))) = (current, object.values.last_mut()) {
-                        value.push_str(&text(&event)?);
+                        value.push_str(&text.resolve()?);
                     }
                 }
+                (_, Token::End) => return Ok(count),
+                _ => {}
             }
         }
     }
@@ -127,6 +148,7 @@ mod tests {
         let mut found = Vec::new();
         let add = |vm: &Object| {
             found.push(Object {
+                paths: vm.paths,
                 values: vm.values.clone(),
             });
         };
@@ -150,6 +172,21 @@ mod tests {
         );
         assert_eq!((first.get(3), first.count(1), first.get(1)), (Some("2"), 2, None));
         assert_eq!((second.parse(0), second.parse::<i64>(2)), (Some(8), None));
+    }
+
+    #[tokio::test]
+    async fn a_template_cannot_give_its_object_another_id() {
+        let xml = "<VM_POOL><VM><ID>7</ID><TEMPLATE><A:B/></TEMPLATE><ID>8</ID><TEMPLATE/></VM></VM_POOL>";
+        assert_eq!(all(xml).await.unwrap()[0].get(0), Some("7"));
+    }
+
+    #[tokio::test]
+    async fn names_the_object_that_is_cut_off() {
+        let xml = "<VM_POOL><VM><ID>6</ID></VM><VM><ID>7</ID><TEMPLATE><VM><ID>8</ID></VM></VM_POOL>";
+        let of_tree = Events::of(xml).await.children(drop).await.unwrap_err();
+        for error in [all(xml).await.unwrap_err(), of_tree] {
+            assert!(error.to_string().starts_with("VM 7: "), "{error}");
+        }
     }
 
     #[tokio::test]

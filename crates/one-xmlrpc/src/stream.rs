@@ -6,12 +6,12 @@ use std::borrow::Cow;
 
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
-use quick_xml::events::Event;
+use one_objects::xml::{self, Element, ElementBuilder, Token, Tokenizer};
 use quick_xml::{Reader, escape};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream, Take, duplex};
 
+use crate::read_error::ReadError;
 use crate::transport::TransportError;
-use crate::xml::{DEPTH_LIMIT, Element, ReadError, resolve};
 
 /// Bytes between two steps.
 const BUFFER: usize = 64 * 1024;
@@ -39,11 +39,11 @@ pub(crate) async fn document<T>(
 ) -> Result<Streamed<T>, TransportError> {
     let (to_document, document) = duplex(BUFFER);
     let (answer, document) = tokio::join!(extract(body, to_document), read(Events::new(document)));
-    let Answer { beginning, place } = answer?;
-    Ok(match place {
-        Place::Before => Streamed::Other(beginning),
-        Place::Inside => Streamed::Malformed("it ends inside the document".into()),
-        Place::Behind => document.map_or_else(Streamed::Malformed, Streamed::Document),
+    let Answer { beginning, progress } = answer?;
+    Ok(match progress {
+        Progress::Before => Streamed::Other(beginning),
+        Progress::Inside => Streamed::Malformed("it ends inside the document".into()),
+        Progress::Behind => document.map_or_else(Streamed::Malformed, Streamed::Document),
     })
 }
 
@@ -57,10 +57,10 @@ async fn extract(mut body: Incoming, mut to: DuplexStream) -> Result<Answer, Tra
             let text = answer.document_in(&take_text(&mut rest));
             if to.write_all(text.as_bytes()).await.is_err() {
                 // The next step has found an error.
-                answer.place = Place::Behind;
+                answer.progress = Progress::Behind;
                 break;
             }
-            if answer.place == Place::Behind {
+            if answer.progress == Progress::Behind {
                 let _ = to.shutdown().await;
             }
         }
@@ -73,11 +73,12 @@ async fn extract(mut body: Incoming, mut to: DuplexStream) -> Result<Answer, Tra
 struct Answer {
     /// Everything before the document, and the piece of it whose end is still missing.
     beginning: String,
-    place: Place,
+    progress: Progress,
 }
 
+/// Where the last piece has ended, seen from the document.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Place {
+enum Progress {
     #[default]
     Before,
     Inside,
@@ -89,15 +90,17 @@ impl Answer {
     fn document_in(&mut self, piece: &str) -> String {
         const DONE: &str = "<boolean>1</boolean>";
         const STRING: &str = "<string>";
-        if self.place == Place::Behind || (self.place == Place::Before && self.beginning.len() > BEGINNING) {
+        if self.progress == Progress::Behind
+            || (self.progress == Progress::Before && self.beginning.len() > BEGINNING)
+        {
             return String::new();
         }
         self.beginning.push_str(piece);
-        if self.place == Place::Before {
+        if self.progress == Progress::Before {
             match self.beginning.split_once(STRING) {
                 Some((head, text)) if head.contains(DONE) => {
                     self.beginning = text.to_owned();
-                    self.place = Place::Inside;
+                    self.progress = Progress::Inside;
                 }
                 _ => return String::new(),
             }
@@ -105,7 +108,7 @@ impl Answer {
         // A reference may continue in the next piece. The longest have 10 characters.
         let end = match self.beginning.find('<') {
             Some(end) => {
-                self.place = Place::Behind;
+                self.progress = Progress::Behind;
                 end
             }
             None => match self.beginning.rfind('&') {
@@ -147,32 +150,20 @@ fn take_text(bytes: &mut Vec<u8>) -> String {
     text
 }
 
-/// The text that an event stands for.
-pub(crate) fn text<'a>(event: &'a Event<'_>) -> Result<Cow<'a, str>, ReadError> {
-    Ok(match event {
-        Event::Text(text) => text.xml10_content(),
-        Event::CData(data) => data.xml10_content(),
-        Event::GeneralRef(reference) => resolve(reference)?.into(),
-        Event::DocType(_) => return Err("a document type, which oned never sends".into()),
-        _ => Cow::default(),
-    })
-}
-
 /// The events of a document that arrives.
 pub(crate) struct Events {
     reader: Reader<Take<BufReader<DuplexStream>>>,
     buffer: Vec<u8>,
-    depth: usize,
+    tokenizer: Tokenizer,
 }
 
 impl Events {
     fn new(from: DuplexStream) -> Self {
         let mut reader = Reader::from_reader(BufReader::with_capacity(BUFFER, from).take(LIMIT));
-        reader.config_mut().expand_empty_elements = true;
         Self {
+            tokenizer: Tokenizer::new(&mut reader),
             reader,
             buffer: Vec::new(),
-            depth: 0,
         }
     }
 
@@ -191,46 +182,34 @@ impl Events {
 
     /// Calls `visit` for each child of the root element, which is in memory only until then.
     pub(crate) async fn children(mut self, mut visit: impl FnMut(Element)) -> Result<(), ReadError> {
-        let mut open: Vec<Element> = Vec::new();
+        let mut builder = ElementBuilder::default();
         loop {
-            match self.next().await? {
-                (2.., Event::Start(start)) => open.push(Element {
-                    name: start.name().as_ref().to_owned(),
-                    ..Element::default()
-                }),
-                (_, Event::End(_)) => match (open.pop(), open.last_mut()) {
-                    (Some(element), Some(parent)) => parent.children.push(element),
-                    (Some(element), None) => {
-                        visit(element);
-                        self.allow_more();
-                    }
-                    (None, _) => {}
-                },
-                (_, Event::Eof) => return Ok(()),
-                (_, event) => {
-                    if let Some(element) = open.last_mut() {
-                        element.text.push_str(&text(&event)?);
-                    }
-                }
+            let complete = match self.next().await {
+                Ok((_, Token::End)) => return Ok(()),
+                Ok((1, Token::Open(_))) => Ok(None),
+                Ok((_, token)) => builder.add(&token).map_err(ReadError::from),
+                Err(error) => Err(error),
+            };
+            let blame = |error: ReadError| match builder.unfinished() {
+                Some(object) => error.in_object(&object.name, object.number("ID")),
+                None => error,
+            };
+            if let Some(element) = complete.map_err(blame)? {
+                visit(element);
+                self.allow_more();
             }
         }
     }
 
-    /// The next event, and how many elements are open after it.
-    pub(crate) async fn next(&mut self) -> Result<(usize, Event<'_>), ReadError> {
+    /// The next token, and how many elements are open after it.
+    pub(crate) async fn next(&mut self) -> Result<(usize, Token<'_>), ReadError> {
         self.buffer.clear();
-        let event = self.reader.read_event_into_async(&mut self.buffer).await?;
+        let event = self.reader.read_event_into_async(&mut self.buffer).await;
         if self.reader.get_ref().limit() == 0 {
             return Err(ReadError::TooLong(LIMIT));
         }
-        match event {
-            Event::Start(_) if self.depth == DEPTH_LIMIT => return Err(ReadError::TooDeep),
-            Event::Start(_) => self.depth += 1,
-            Event::End(_) => self.depth = self.depth.saturating_sub(1),
-            Event::Eof if self.depth > 0 => return Err("it ends inside an element".into()),
-            _ => {}
-        }
-        Ok((self.depth, event))
+        let token = self.tokenizer.token(event.map_err(xml::Error::from)?)?;
+        Ok((self.tokenizer.depth(), token))
     }
 }
 
@@ -247,7 +226,7 @@ mod tests {
             let (first, second) = whole.split_at(cut);
             let text = answer.document_in(first) + &answer.document_in(second);
             assert_eq!(
-                (&*text, answer.place == Place::Behind),
+                (&*text, answer.progress == Progress::Behind),
                 ("<A>&amp;é", true),
                 "{cut}"
             );

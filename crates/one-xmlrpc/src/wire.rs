@@ -2,7 +2,10 @@
 //!
 //! The value types that oned neither takes nor sends (double, date, base64, nil) are refused by name.
 
-use crate::xml::{self, Element, ReadError, escape_into, is_space, shorten};
+use one_objects::xml::{Element, escape_into, is_space, shorten};
+
+use crate::read_error::ReadError;
+use crate::shape::Shape as _;
 
 /// A parameter of a call. It has no `Debug`, because it can be a password.
 #[derive(Clone, Copy)]
@@ -77,7 +80,7 @@ pub(crate) fn request(method: &str, arguments: &[Argument<'_>]) -> String {
 
 /// Reads an answer. The error says what is wrong with it, without quoting values.
 pub(crate) fn answer(xml: &str) -> Result<Answer, ReadError> {
-    let response = xml::parse(xml)?.named("methodResponse")?;
+    let response = Element::parse(xml)?.named("methodResponse")?;
     if response
         .children
         .first()

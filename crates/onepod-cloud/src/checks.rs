@@ -78,7 +78,7 @@ async fn sample(oned: u32, settings: &Settings, paths: &Paths) -> Result<progres
         oned_conf::Document::parse(onepod_os::files::read(&paths.monitord_conf())?.unwrap_or_default())?;
     Ok(progress::Sample {
         oned,
-        vms: activity::unsettled_vms(settings, paths).await?,
+        vms: activity::states_of_unsettled_vms(settings, paths).await?,
         hosts: activity::last_monitored(settings, paths).await?,
         max_monitoring_age: progress::max_monitoring_age(&monitord),
         zombies: activity::zombies(settings, paths).await?,

@@ -25,13 +25,7 @@ fields! {
     }
 }
 
-const DATASTORES: Pool = Pool {
-    method: "one.datastorepool.info",
-    state: None,
-    has_pages: false,
-    element: "DATASTORE",
-    wanted: datastore::PATHS,
-};
+const DATASTORES: Pool = Pool::datastores(datastore::PATHS);
 
 /// Updates the status, and logs new findings. Without an answer the last ones stay: oned's own probe reports that.
 pub async fn check(oned: &Endpoint, paths: &Paths, board: &StatusBoard) {

@@ -4,6 +4,7 @@
 //! pending. Under an earlier image it has created the remaining machines as `serveradmin`, outside of the owner's quota and sight.
 
 use jiff::{SignedDuration, Timestamp};
+use one_objects::service::State;
 use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use onepod_status::{ObjectKind, OperationView};
 use serde::Deserialize;
@@ -12,20 +13,6 @@ use crate::operations::details::Details;
 
 /// A service that has not changed for this long waits for something that may never come, such as a host.
 const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
-
-/// The states of `Service::STATE` in which OneFlow creates machines, or will.
-const CREATING_STATES: [(u32, &str); 4] = [
-    (0, PENDING),
-    (1, "DEPLOYING"),
-    (8, SCALING),
-    (11, "DEPLOYING_NETS"),
-];
-
-/// OneFlow does not continue this one.
-const PENDING: &str = "PENDING";
-
-/// OneFlow has always continued this one as the owner.
-const SCALING: &str = "SCALING";
 
 fields! {
     mod service {
@@ -37,14 +24,7 @@ fields! {
     }
 }
 
-pub(crate) const SERVICES: Pool = Pool {
-    method: "one.documentpool.info",
-    // The type of document.
-    state: Some(100),
-    has_pages: true,
-    element: "DOCUMENT",
-    wanted: service::PATHS,
-};
+const SERVICES: Pool = Pool::services(service::PATHS);
 
 fields! {
     mod vm {
@@ -53,20 +33,14 @@ fields! {
     }
 }
 
-const VM_OWNERS: Pool = Pool {
-    method: "one.vmpool.info",
-    state: Some(-1),
-    has_pages: true,
-    element: "VM",
-    wanted: vm::PATHS,
-};
+const VM_OWNERS: Pool = Pool::vms(vm::PATHS);
 
 const SERVERADMIN: Option<&str> = Some("serveradmin");
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Body {
-    state: Option<u32>,
+    state: Option<i32>,
     start_time: i64,
     roles: Vec<Role>,
     log: Vec<Entry>,
@@ -97,13 +71,11 @@ impl Body {
         body.unwrap_or_default()
     }
 
-    /// The name of its state, while machines are missing.
-    fn creating(&self) -> Option<&'static str> {
-        let (_, name) = CREATING_STATES
-            .iter()
-            .find(|(state, _)| Some(*state) == self.state)?;
+    /// Its state, while machines are missing.
+    fn creating(&self) -> Option<State> {
+        let state = State::from(self.state?);
         let lacks_machines = |role: &Role| role.nodes.len() < role.cardinality;
-        self.roles.iter().any(lacks_machines).then_some(*name)
+        (state.creates_machines() && self.roles.iter().any(lacks_machines)).then_some(state)
     }
 
     fn advances(&self, now: Timestamp) -> bool {
@@ -117,19 +89,23 @@ pub(crate) async fn advancing(client: &Client) -> Result<Vec<OperationView>, Err
     creating(client, |body, _| body.advances(Timestamp::now())).await
 }
 
-/// The services that may need an administrator after a start. [`details`] decides.
+/// The services that may need an administrator after a start. [`details`] decides. OneFlow has always continued a scaling as the
+/// owner.
 pub(crate) async fn deploying(client: &Client) -> Result<Vec<OperationView>, Error> {
-    creating(client, |_, state| state != SCALING).await
+    creating(client, |_, state| state != State::Scaling).await
 }
 
 async fn creating(
     client: &Client,
-    is_wanted: impl Fn(&Body, &str) -> bool,
+    is_wanted: impl Fn(&Body, State) -> bool,
 ) -> Result<Vec<OperationView>, Error> {
     let mut found = Vec::new();
     let visit = |service: &Object| {
         let body = Body::of(service);
-        let state = body.creating().filter(|state| is_wanted(&body, state));
+        let state = body
+            .creating()
+            .filter(|state| is_wanted(&body, *state))
+            .and_then(State::name);
         let id = service.parse(service::ID).unwrap_or(-1);
         found.extend(state.map(|state| OperationView::new(ObjectKind::Service, id, state)));
     };
@@ -151,7 +127,7 @@ pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>,
     let Some((body, owner)) = found else {
         return Ok(None);
     };
-    let mut is_open = body.creating() == Some(PENDING);
+    let mut is_open = body.creating() == Some(State::Pending);
     for node in body.roles.iter().flat_map(|role| &role.nodes) {
         if !is_open {
             client

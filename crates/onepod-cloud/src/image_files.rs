@@ -34,13 +34,7 @@ fields! {
     }
 }
 
-const DATASTORES: Pool = Pool {
-    method: "one.datastorepool.info",
-    state: None,
-    has_pages: false,
-    element: "DATASTORE",
-    wanted: datastore::PATHS,
-};
+const DATASTORES: Pool = Pool::datastores(datastore::PATHS);
 
 fields! {
     mod image {
@@ -49,13 +43,7 @@ fields! {
     }
 }
 
-const IMAGES: Pool = Pool {
-    method: "one.imagepool.info",
-    state: None,
-    has_pages: true,
-    element: "IMAGE",
-    wanted: image::PATHS,
-};
+const IMAGES: Pool = Pool::images(image::PATHS);
 
 /// The timer `check-image-files`: removes the partial files of interrupted imports, and puts other unused files into the status.
 pub async fn check(oned: &Endpoint, paths: &Paths, board: &StatusBoard) -> Result<(), BoxError> {

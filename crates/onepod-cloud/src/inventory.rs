@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use one_objects::vm::{self, LcmState};
+use one_objects::{datastore, host, image};
 use one_xmlrpc::{Client, Endpoint, Object, Pool, fields};
 use onepod_os::error::BoxError;
 use onepod_os::files::space::{Capacity, Space};
@@ -19,7 +21,6 @@ use crate::exporter;
 use crate::exporter::backups::{Backups, Jobs};
 use crate::exporter::pools::{Datastores, Hosts, Networks, PoolMetrics};
 use crate::exporter::vms::VirtualMachines;
-use crate::operations::lcm_states;
 
 mod login;
 mod services;
@@ -67,7 +68,12 @@ pub async fn serve_with_tools(oned: &Endpoint, paths: &Paths, board: &StatusBoar
         }
         match result {
             Ok((found, time)) => board.set_inventory(Some(found), time),
-            Err(_) => board.set_inventory(None, started.elapsed()),
+            Err(error) => match error.downcast_ref() {
+                Some(one_xmlrpc::Error::UnreadableObject { object, .. }) => {
+                    board.set_unreadable_object(object.to_string(), started.elapsed());
+                }
+                _ => board.set_inventory(None, started.elapsed()),
+            },
         }
     }
 }
@@ -90,7 +96,6 @@ async fn read(
 }
 
 async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {
-    const BACKUP_DATASTORE: u8 = 3;
     let now = Timestamp::now().as_second();
     let mut found = Inventory::default();
     let zone = client.own_zone().await?;
@@ -99,14 +104,14 @@ async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {
     let mut backups = None;
     let add_datastore = |datastore: &Object| {
         found.datastores.extend(capacity(datastore));
-        if datastore.parse(field::TYPE) == Some(BACKUP_DATASTORE) {
+        if datastore.parse(field::TYPE) == Some(datastore::Type::Backup) {
             backups = Some(Backups::new(TimeZone::system()));
         }
     };
     client.objects(&pool_of::<Datastores>(), add_datastore).await?;
     let add_vm = |vm: &Object| {
         count_vm(&mut found.vms, vm.parse(field::STATE), vm.parse(field::LCM_STATE));
-        if vm.get(field::STATE) == Some("1") && vm.get(field::SCHED_MESSAGE).is_none() {
+        if vm.parse(field::STATE) == Some(vm::State::Pending) && vm.get(field::SCHED_MESSAGE).is_none() {
             add_pending(&mut found, vm);
         }
         if let Some(backups) = &mut backups {
@@ -144,7 +149,7 @@ async fn read_hosts(client: &Client, found: &mut Inventory) -> Result<(), BoxErr
     let mut sums = [0_u64; 4];
     let add_host = |host: &Object| {
         count_host(&mut found.hosts, host.parse(field::STATE));
-        if host.get(field::STATE) == Some("2") {
+        if host.parse(field::STATE) == Some(host::State::Monitored) {
             for (sum, field) in
                 sums.iter_mut()
                     .zip([field::MEM_USAGE, field::MAX_MEM, field::CPU_USAGE, field::MAX_CPU])
@@ -175,44 +180,40 @@ fn add_pending(found: &mut Inventory, vm: &Object) {
     }
 }
 
-/// The numbers are those of `enum ImageState`.
 fn add_image(found: &mut Inventory, image: &Object, now: i64) {
     let is_old = image
         .parse::<i64>(field::REGTIME)
         .is_some_and(|time| now - time > LOCKED_IMAGE_SECONDS);
-    match image.parse::<u8>(field::STATE) {
-        Some(5) => found.failed_images.extend(image.parse::<i32>(field::ID)),
-        Some(4 | 9 | 10) if is_old => found.locked_images.extend(image.parse::<i32>(field::ID)),
+    match image.parse(field::STATE) {
+        Some(image::State::Error) => found.failed_images.extend(image.parse::<i32>(field::ID)),
+        Some(state) if state.is_locked() && is_old => {
+            found.locked_images.extend(image.parse::<i32>(field::ID));
+        }
         _ => {}
     }
 }
 
-/// The numbers are those of `enum HostState`.
-fn count_host(hosts: &mut HostCounts, state: Option<u8>) {
+fn count_host(hosts: &mut HostCounts, state: Option<host::State>) {
     match state {
-        Some(2) => hosts.on += 1,
-        Some(3) => hosts.error += 1,
-        Some(4 | 8) => hosts.disabled += 1,
+        Some(host::State::Monitored) => hosts.on += 1,
+        Some(host::State::Error) => hosts.error += 1,
+        Some(state) if state.is_out_of_service() => hosts.disabled += 1,
         _ => hosts.init += 1,
     }
 }
 
-/// The numbers are those of `enum VmState`.
-fn count_vm(vms: &mut VmCounts, state: Option<u8>, lcm_state: Option<usize>) {
-    const ACTIVE: u8 = 3;
-    const CLONING: u8 = 10;
-    const CLONING_FAILURE: u8 = 11;
+fn count_vm(vms: &mut VmCounts, state: Option<vm::State>, lcm_state: Option<LcmState>) {
     match state {
-        Some(ACTIVE) => match lcm_state.and_then(lcm_states::name) {
-            Some("RUNNING") => vms.running += 1,
-            Some("UNKNOWN") | None => vms.unknown += 1,
-            Some(name) if name.ends_with("_FAILURE") => vms.failed += 1,
+        Some(vm::State::Active) => match lcm_state {
+            Some(LcmState::Running) => vms.running += 1,
+            Some(LcmState::Unknown | LcmState::Other(_)) | None => vms.unknown += 1,
+            Some(state) if state.is_failure() => vms.failed += 1,
             Some(_) => vms.busy += 1,
         },
-        Some(CLONING) => vms.busy += 1,
-        Some(CLONING_FAILURE) => vms.failed += 1,
-        Some(0 | 1) => vms.pending += 1,
-        Some(2 | 4 | 5 | 8 | 9) => vms.off += 1,
+        Some(vm::State::Cloning) => vms.busy += 1,
+        Some(vm::State::CloningFailure) => vms.failed += 1,
+        Some(vm::State::Init | vm::State::Pending) => vms.pending += 1,
+        Some(state) if state.is_off() => vms.off += 1,
         _ => vms.unknown += 1,
     }
 }
@@ -238,7 +239,7 @@ mod tests {
             (8, "disabled"),
         ] {
             let mut hosts = HostCounts::default();
-            count_host(&mut hosts, Some(state));
+            count_host(&mut hosts, Some(state.into()));
             assert_eq!(serde_json::json!(hosts)[counter], 1, "{state}");
         }
     }
@@ -256,7 +257,7 @@ mod tests {
             (11, 0, "failed"),
         ] {
             let mut vms = VmCounts::default();
-            count_vm(&mut vms, Some(state), Some(lcm_state));
+            count_vm(&mut vms, Some(state.into()), Some(lcm_state.into()));
             assert_eq!(serde_json::json!(vms)[counter], 1, "{state}, {lcm_state}");
         }
     }

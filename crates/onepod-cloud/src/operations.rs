@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
+use one_objects::image::State as ImageState;
+use one_objects::vm::{LcmState, State};
 use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use onepod_database::objects;
 use onepod_settings::MySql;
@@ -11,30 +13,19 @@ use onepod_status::{ObjectKind, OperationView};
 use crate::flows;
 
 pub(crate) mod details;
-pub(crate) mod lcm_states;
 
 pub use details::Details;
 
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// States of virtual machines in which drivers work: those of `enum VmState`, ACTIVE and CLONING.
-const ACTIVE: i32 = 3;
-const CLONING: i32 = 10;
-
-/// States of images in which drivers work, by the numbers of `enum ImageState` (7.0.2 to 7.4.0, `include/Image.h`).
-const IMAGE_OPERATIONS: [(i32, &str); 5] = [
-    (4, "LOCKED"),
-    (6, "CLONE"),
-    (7, "DELETE"),
-    (9, "LOCKED_USED"),
-    (10, "LOCKED_USED_PERS"),
-];
+/// Only in these can a driver work on a virtual machine.
+const DRIVEN_STATES: [State; 2] = [State::Active, State::Cloning];
 
 /// What drivers work on, or worked on when they were killed.
 pub async fn all(client: &Client) -> Result<Vec<OperationView>, Error> {
     let mut found = Vec::new();
-    for state in [ACTIVE, CLONING] {
-        let vms = virtual_machines("one.vmpool.info", state);
+    for state in DRIVEN_STATES {
+        let vms = Pool::vms_in(state, vm::PATHS);
         client.objects(&vms, |vm| found.extend(of_vm(vm))).await?;
     }
     found.extend(of_images(client).await?);
@@ -43,8 +34,8 @@ pub async fn all(client: &Client) -> Result<Vec<OperationView>, Error> {
 
 /// The same, and faster in a large cloud: oned can only list all running virtual machines, but the database has their states in columns.
 pub(crate) async fn all_with_database(client: &Client, server: &MySql) -> Result<Vec<OperationView>, Error> {
-    let states = tokio::time::timeout(DATABASE_TIMEOUT, objects::vm_states(server, [ACTIVE, CLONING])).await;
-    let is_busy = |(state, lcm_state): &(i32, usize)| vm_operation(*state, *lcm_state).is_some();
+    let states = tokio::time::timeout(DATABASE_TIMEOUT, objects::states_of_vms(server, DRIVEN_STATES)).await;
+    let is_busy = |(state, lcm_state): &(State, LcmState)| vm_operation(*state, *lcm_state).is_some();
     match states {
         Ok(Ok(states)) if !states.iter().any(is_busy) => of_images(client).await,
         _ => all(client).await,
@@ -54,7 +45,7 @@ pub(crate) async fn all_with_database(client: &Client, server: &MySql) -> Result
 /// The virtual machines whose hosts do not report on them.
 pub(crate) async fn unknown_vms(client: &Client) -> Result<Vec<OperationView>, Error> {
     let mut found = Vec::new();
-    let vms = virtual_machines("one.vmpool.info", ACTIVE);
+    let vms = Pool::vms_in(State::Active, vm::PATHS);
     client.objects(&vms, |vm| found.extend(of_unknown_vm(vm))).await?;
     Ok(found)
 }
@@ -77,8 +68,7 @@ pub async fn details(client: &Client, operation: &OperationView) -> Result<Optio
     };
     match operation.object {
         ObjectKind::Vm => {
-            const ANY_STATE: i32 = -1;
-            let vms = virtual_machines("one.vmpool.infoextended", ANY_STATE);
+            let vms = Pool::whole_vms(vm::PATHS);
             let visit = |vm: &Object| compare(of_vm(vm).or_else(|| of_unknown_vm(vm)), details_of_vm(vm));
             client.object(&vms, operation.id, visit).await?;
         }
@@ -105,18 +95,11 @@ fields! {
     }
 }
 
-const fn virtual_machines(method: &'static str, state: i32) -> Pool {
-    Pool {
-        method,
-        state: Some(state),
-        has_pages: true,
-        element: "VM",
-        wanted: vm::PATHS,
-    }
-}
-
 fn of_vm(vm: &Object) -> Option<OperationView> {
-    let name = vm_operation(vm.parse(vm::STATE)?, vm.parse(vm::LCM_STATE).unwrap_or(0))?;
+    let name = vm_operation(
+        vm.parse(vm::STATE)?,
+        vm.parse(vm::LCM_STATE).unwrap_or(LcmState::LcmInit),
+    )?;
     Some(OperationView::new(
         ObjectKind::Vm,
         vm.parse(vm::ID).unwrap_or(-1),
@@ -125,24 +108,18 @@ fn of_vm(vm: &Object) -> Option<OperationView> {
 }
 
 fn of_unknown_vm(vm: &Object) -> Option<OperationView> {
-    let state = lcm_states::name(vm.parse(vm::LCM_STATE)?)?;
-    (state == OperationView::STRANDED)
-        .then(|| OperationView::new(ObjectKind::Vm, vm.parse(vm::ID).unwrap_or(-1), state))
+    let id = vm.parse(vm::ID).unwrap_or(-1);
+    (vm.parse(vm::LCM_STATE) == Some(LcmState::Unknown))
+        .then(|| OperationView::new(ObjectKind::Vm, id, OperationView::STRANDED))
 }
 
 /// The name of a state of virtual machines in which a driver works.
-fn vm_operation(state: i32, lcm_state: usize) -> Option<&'static str> {
-    let name = match state {
-        ACTIVE => lcm_states::name(lcm_state).unwrap_or("an unknown state"),
-        CLONING => "CLONING",
-        _ => return None,
-    };
-    (!is_stable(name)).then_some(name)
-}
-
-/// Whether no driver works on a virtual machine in this state.
-fn is_stable(name: &str) -> bool {
-    ["LCM_INIT", "RUNNING", "UNKNOWN"].contains(&name) || name.ends_with("_FAILURE")
+fn vm_operation(state: State, lcm_state: LcmState) -> Option<&'static str> {
+    match state {
+        State::Active if lcm_state.is_operation() => Some(lcm_state.name().unwrap_or("an unknown state")),
+        State::Cloning => state.name(),
+        _ => None,
+    }
 }
 
 fn details_of_vm(vm: &Object) -> Details {
@@ -164,27 +141,16 @@ fields! {
     }
 }
 
-const IMAGES: Pool = Pool {
-    method: "one.imagepool.info",
-    state: None,
-    has_pages: true,
-    element: "IMAGE",
-    wanted: image::PATHS,
-};
+const IMAGES: Pool = Pool::images(image::PATHS);
 
 fn of_image(image: &Object) -> Option<OperationView> {
-    let name = image_operation(image.parse(image::STATE)?)?;
+    let state: ImageState = image.parse(image::STATE)?;
+    let name = state.name().filter(|_| state.is_operation())?;
     Some(OperationView::new(
         ObjectKind::Image,
         image.parse(image::ID).unwrap_or(-1),
         name,
     ))
-}
-
-/// The name of a state of images in which a driver works.
-pub(crate) fn image_operation(state: i32) -> Option<&'static str> {
-    let found = IMAGE_OPERATIONS.iter().find(|(number, _)| *number == state);
-    found.map(|(_, name)| *name)
 }
 
 fn details_of_image(image: &Object) -> Details {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
+use one_objects::service;
 use one_xmlrpc::Argument::Int;
 use one_xmlrpc::{Client, Element, Endpoint};
 use onepod_database::growth;
@@ -129,9 +130,6 @@ async fn remove_folders(
 /// Deletes the documents of services in the state DONE, and returns their number. Older releases of OneFlow left a deleted service in
 /// that state; 7.0.2 and 7.4.0 delete its document at once. The vendor's `oneflow purge-done` ignores the age of a service.
 async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usize, BoxError> {
-    // `Service::DOCUMENT_TYPE` and `Service::STATE` (7.0.2 to 7.4.0, `src/flow/lib/models/service.rb`).
-    const SERVICE: i32 = 100;
-    const DONE: i32 = 5;
     let mut ids = Vec::new();
     let visit = |document: Element| {
         let body: serde_json::Value =
@@ -140,12 +138,18 @@ async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usi
         let finished = body["log"]
             .as_array()
             .and_then(|log| log.last()?["timestamp"].as_i64());
-        if body["state"] == DONE && finished.is_some_and(|time| time < end.as_second()) {
+        if body["state"] == service::State::Done.number()
+            && finished.is_some_and(|time| time < end.as_second())
+        {
             ids.extend(document.text_at("ID").parse::<i32>());
         }
     };
     client
-        .elements("one.documentpool.info", &[-2, -1, -1, SERVICE].map(Int), visit)
+        .elements(
+            "one.documentpool.info",
+            &[-2, -1, -1, service::DOCUMENT_TYPE].map(Int),
+            visit,
+        )
         .await?;
     for id in &ids {
         client.execute("one.document.delete", &[Int(*id)]).await?;

@@ -6,14 +6,13 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
+use one_objects::image::State;
 use one_xmlrpc::{Endpoint, Object, Pool, fields};
 use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use tokio::task::spawn_blocking;
-
-use crate::operations;
 
 mod check;
 mod contents;
@@ -32,9 +31,6 @@ const PARTIAL_SUFFIX: &str = ".onepod-partial";
 /// time allows for the clock and the caches of a file server.
 const PARTIAL_ABANDONED_AFTER: SignedDuration = SignedDuration::from_mins(15);
 
-/// ERROR in `enum ImageState`.
-const IMAGE_ERROR: i32 = 5;
-
 fields! {
     mod image {
         ID = "ID",
@@ -45,13 +41,7 @@ fields! {
     }
 }
 
-const IMAGES: Pool = Pool {
-    method: "one.imagepool.info",
-    state: None,
-    has_pages: true,
-    element: "IMAGE",
-    wanted: image::PATHS,
-};
+const IMAGES: Pool = Pool::images(image::PATHS);
 
 /// What images do with a file; of several, the greatest counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,12 +61,12 @@ struct Upload {
 
 impl Upload {
     /// Notes an image that was created from this path.
-    fn used_by(&mut self, state: i32, registered: i64) {
+    fn used_by(&mut self, state: State, registered: i64) {
         let usage = match state {
-            _ if operations::image_operation(state).is_some() => Usage::Needed,
+            _ if state.is_operation() => Usage::Needed,
             // An older image is the copy of another file of this name.
             _ if registered < self.changed => Usage::Unused,
-            IMAGE_ERROR => Usage::Unused,
+            State::Error => Usage::Unused,
             _ => Usage::Copied,
         };
         self.usage = self.usage.max(usage);
@@ -115,7 +105,7 @@ pub async fn remove_unused(oned: &Endpoint, paths: &Paths) -> Result<(), BoxErro
             .and_then(|path| uploads.get_mut(Path::new(path)))
         {
             upload.used_by(
-                image.parse(image::STATE).unwrap_or(IMAGE_ERROR),
+                image.parse(image::STATE).unwrap_or(State::Error),
                 image.parse(image::REGTIME).unwrap_or(0),
             );
         }
@@ -191,15 +181,13 @@ mod tests {
 
     #[test]
     fn an_upload_stays_while_somebody_may_need_it() {
-        const READY: i32 = 1;
-        const LOCKED: i32 = 4;
         const DAY: i64 = 86_400;
         let cases = [
-            (&[(READY, 0)][..], 1, true),
-            (&[(READY, -1)], 1, false),
-            (&[(LOCKED, 0), (READY, 0)], DAY, false),
-            (&[(IMAGE_ERROR, 0)], 1, false),
-            (&[(IMAGE_ERROR, 0)], DAY, true),
+            (&[(State::Ready, 0)][..], 1, true),
+            (&[(State::Ready, -1)], 1, false),
+            (&[(State::Locked, 0), (State::Ready, 0)], DAY, false),
+            (&[(State::Error, 0)], 1, false),
+            (&[(State::Error, 0)], DAY, true),
             (&[], DAY - 1, false),
             (&[], DAY, true),
         ];

@@ -3,16 +3,11 @@
 //! The order makes a crash harmless: the passwords to try are written to `one_auth.pending`, then the database is changed, then
 //! `one_auth` is written. Whichever step was the last, the next run finds the valid password in one of the two files.
 
+use one_objects::user::{ONEADMIN, SERVERADMIN};
 use one_xmlrpc::{Error, User, UserRef};
 use onepod_settings::auth::{self, Login};
 
 use super::{ReconcileError, Run};
-
-/// The id of the first user, which oned creates from `one_auth`.
-const ONEADMIN: i32 = 0;
-
-/// The id of the services' user (7.0.2, `UserPool::SERVER_NAME` in `src/um/UserPool.cc`).
-const SERVERADMIN: i32 = 1;
 
 /// The authentication driver whose passwords are in the database.
 const CORE: &str = "core";

@@ -2,6 +2,7 @@
 //!
 //! Sources, 7.0.2 to 7.4.0: `include/Host.h`, `src/sam/ScheduledActionPool.cc`, `src/datastore_mad/one_datastore.rb`.
 
+use one_objects::host;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
@@ -20,11 +21,10 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
         // oned runs those with `time > done`. Virtual machines refer to the rows, so they stay.
         statements.push("UPDATE schedaction_pool SET done = time".to_owned());
     }
-    let body = ["DS_MAD", "TM_MAD"]
-        .iter()
-        .fold("body".to_owned(), |body, driver| {
-            format!("REPLACE({body}, '<{driver}><![CDATA[', '<{driver}><![CDATA[{NO_DRIVER}')")
-        });
+    let mut body = "body".to_owned();
+    for driver in ["DS_MAD", "TM_MAD"] {
+        body = format!("REPLACE({body}, '<{driver}><![CDATA[', '<{driver}><![CDATA[{NO_DRIVER}')");
+    }
     for (datastore, id) in datastores::list(settings, paths).await? {
         if !datastores::is_local(&datastore) && !datastore.contains(NO_DRIVER) {
             statements.push(format!(
@@ -39,9 +39,10 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
 /// The statement that sets all hosts offline, unless a condition follows. oned neither monitors nor uses a host in this state, which
 /// is in a column and in the XML.
 pub fn hosts_offline() -> String {
-    const OFFLINE: u8 = 8;
-    let body = (0..OFFLINE).fold("body".to_owned(), |body, state| {
-        format!("REPLACE({body}, '<STATE>{state}</STATE>', '<STATE>{OFFLINE}</STATE>')")
-    });
-    format!("UPDATE host_pool SET state = {OFFLINE}, body = {body}")
+    let offline = host::State::Offline.number();
+    let mut body = "body".to_owned();
+    for state in host::State::ALL.iter().map(|state| state.number()) {
+        body = format!("REPLACE({body}, '<STATE>{state}</STATE>', '<STATE>{offline}</STATE>')");
+    }
+    format!("UPDATE host_pool SET state = {offline}, body = {body}")
 }

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use one_objects::xml;
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use crate::document::attribute;
+use crate::document;
 use crate::query::{self, QueryError};
 use crate::rows::{LIVE_VMS, Rows};
 
@@ -34,7 +35,8 @@ pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError>
     }
     let lines = grants.iter().filter_map(|(name, body)| {
         let holder = name.strip_prefix(PREFIX).filter(|holder| !holder.is_empty())?;
-        Some(format!("{holder} {}\n", files_in(body)))
+        let row = document::read("system_attributes", name, body)?;
+        Some(format!("{holder} {}\n", on_one_line(row.root().text())))
     });
     Ok(files::write(
         &paths.context_grants(),
@@ -51,28 +53,27 @@ async fn grant_existing(rows: Rows<'_>) -> Result<(), QueryError> {
         ("USER", "UID", "template_pool", "TRUE"),
     ] {
         let condition = format!("{condition} AND body LIKE '%<FILES>%'");
-        for body in rows.bodies(pool, &condition).await?.values() {
-            let holder = format!("EARLIER_{kind}_{}", attribute(body, key));
+        for (id, body) in rows.bodies(pool, &condition).await? {
+            let Some(object) = document::read(pool, id, &body) else {
+                continue;
+            };
+            let holder = format!("EARLIER_{kind}_{}", object.root().string(key));
             holders
                 .entry(holder)
                 .or_default()
-                .push(files_in(attribute(body, "CONTEXT")));
+                .push(on_one_line(object.root().string("TEMPLATE/CONTEXT/FILES")));
         }
     }
     let statements = holders.iter().map(|(holder, files)| {
         let name = rows.literal(&format!("{PREFIX}{holder}"));
-        let body = rows.literal(&format!("<FILES><![CDATA[{}]]></FILES>", files.join(" ")));
+        let body = rows.literal(&xml::attribute("FILES", &files.join(" ")));
         format!("REPLACE INTO system_attributes (name, body) VALUES ({name}, {body})")
     });
     rows.commit(&statements.collect::<Vec<_>>()).await
 }
 
-/// On one line.
-fn files_in(document: &str) -> String {
-    attribute(document, "FILES")
-        .split_ascii_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ")
+fn on_one_line(files: &str) -> String {
+    files.split_ascii_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -90,7 +91,7 @@ mod tests {
         fs::write(paths.sqlite(), "").unwrap();
         // This machine would get its file if the database counted as one without grants.
         let tables = "CREATE TABLE system_attributes (name PRIMARY KEY, body);
-            CREATE TABLE vm_pool AS SELECT 9 AS oid, 8 AS state, '<ID>9</ID><CONTEXT><FILES>/a</FILES></CONTEXT>' AS body";
+            CREATE TABLE vm_pool AS SELECT 9 AS oid, 8 AS state, '<VM><ID>9</ID><TEMPLATE><CONTEXT><FILES>/a</FILES></CONTEXT></TEMPLATE></VM>' AS body";
         let rows = include_str!("../../onepod/tests/data/stored/2931480f/grants.sql");
         query::execute(&[tables, rows], settings, paths).await.unwrap();
         prepare(settings, paths).await.unwrap();
@@ -115,9 +116,9 @@ mod tests {
         };
 
         let earlier = "CREATE TABLE system_attributes (name PRIMARY KEY, body); CREATE TABLE vm_pool (oid, state, body);
-            INSERT INTO vm_pool VALUES (4, 8, '<ID>4</ID><CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
+            INSERT INTO vm_pool VALUES (4, 8, '<VM><ID>4</ID><TEMPLATE><CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT></TEMPLATE></VM>');
             INSERT INTO vm_pool SELECT 5, 6, REPLACE(body, '4', '5') FROM vm_pool;
-            CREATE TABLE template_pool AS SELECT 0 AS oid, '<UID>2</UID><CONTEXT><FILES>/b</FILES></CONTEXT>' AS body";
+            CREATE TABLE template_pool AS SELECT 0 AS oid, '<VMTEMPLATE><UID>2</UID><TEMPLATE><CONTEXT><FILES>/b</FILES></CONTEXT></TEMPLATE></VMTEMPLATE>' AS body";
         let both = "EARLIER_USER_2 /b\nEARLIER_VM_4 /a /it's\n";
         assert_eq!(start_after(earlier).await, both);
         assert_eq!(start_after("UPDATE vm_pool SET state = 3").await, both);

@@ -1,9 +1,9 @@
 //! The datastores of a database, and which of them keep their files on the front-end.
 
+use one_objects::xml::Document;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use crate::document::element;
 use crate::query::{self, QueryError};
 
 /// XML and id of each datastore.
@@ -12,14 +12,16 @@ pub(crate) async fn list(settings: &Settings, paths: &Paths) -> Result<Vec<(Stri
     query::numbers(all, settings, paths).await
 }
 
-/// Whether the drivers of a datastore work on the front-end's own files, unless a virtual machine is involved.
+/// Whether the drivers of a datastore work on the front-end's own files, unless a virtual machine is involved. They do not if it
+/// cannot be read.
 pub(crate) fn is_local(datastore: &str) -> bool {
-    let is_among = |name: &str, drivers: &[&str]| {
-        element(datastore, name).is_none_or(|driver| drivers.contains(&driver))
+    let Ok(document) = Document::parse(datastore) else {
+        return false;
     };
-    is_among("DS_MAD", &["fs", "dummy", "-", ""])
-        && is_among("TM_MAD", &["local", "ssh", "shared", "qcow2", "dummy", "-", ""])
-        && is_among("BRIDGE_LIST", &[""])
+    let datastore = document.root();
+    ["fs", "dummy", "-", ""].contains(&datastore.string("DS_MAD"))
+        && ["local", "ssh", "shared", "qcow2", "dummy", "-", ""].contains(&datastore.string("TM_MAD"))
+        && datastore.string("TEMPLATE/BRIDGE_LIST").is_empty()
 }
 
 #[cfg(test)]

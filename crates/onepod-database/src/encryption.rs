@@ -9,6 +9,7 @@ use aes::cipher::{BlockDecryptMut as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cbc::Decryptor;
+use one_objects::xml;
 use oned_conf::Document;
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -78,12 +79,14 @@ pub async fn try_key(key: &Secret, settings: &Settings, paths: &Paths) -> Result
     Ok(trial)
 }
 
-/// What an element of this name contains, if it can be encrypted. oned writes all values as CDATA.
+/// What the elements of this name contain at any depth, if it can be encrypted. A damaged object is no sample.
 fn encrypted_values(body: &str, name: &str) -> Vec<Vec<u8>> {
-    let start = format!("<{name}><![CDATA[");
-    let values = body.split(&start).skip(1);
-    values
-        .filter_map(|text| STANDARD.decode(text.split("]]>").next()?).ok())
+    let Ok(document) = xml::Document::parse(body) else {
+        return Vec::new();
+    };
+    let elements = document.elements().filter(|element| element.name() == name);
+    elements
+        .filter_map(|element| STANDARD.decode(element.text()).ok())
         .filter(|bytes| !bytes.is_empty() && bytes.len().is_multiple_of(BLOCK))
         .collect()
 }

@@ -6,10 +6,12 @@ use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use onepod_settings::federation::LINK_USER;
 
-pub use super::document::attribute;
+use super::document;
 pub use super::membership::Membership;
 use super::query::{self, QueryError};
 use super::zone;
+#[doc(hidden)]
+pub use crate::compat::attribute;
 
 /// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). The list
 /// of `onedb` also has `db_versioning`, which each zone's own migration keeps up to date.
@@ -53,10 +55,11 @@ pub fn is_same_address(written: &str, address: &Endpoint) -> bool {
 pub async fn zones(settings: &Settings, paths: &Paths) -> Result<Vec<KnownZone>, QueryError> {
     let rows = query::pairs("SELECT name, body FROM zone_pool ORDER BY oid", settings, paths).await?;
     let zone = |(name, body): (String, String)| {
+        let zone = document::read("zone_pool", &name, &body)?;
         Some(KnownZone {
-            id: attribute(&body, "ID").parse().ok()?,
+            id: zone.root().number("ID")?,
             name,
-            address: attribute(&body, "ENDPOINT").to_owned(),
+            address: zone.root().string("TEMPLATE/ENDPOINT").to_owned(),
         })
     };
     Ok(rows.into_iter().filter_map(zone).collect())
@@ -65,7 +68,11 @@ pub async fn zones(settings: &Settings, paths: &Paths) -> Result<Vec<KnownZone>,
 pub async fn holder(settings: &Settings, paths: &Paths) -> Result<Option<String>, QueryError> {
     let query = format!("SELECT name, body FROM system_attributes WHERE name = '{HOLDER}'");
     let row = query::pairs(&query, settings, paths).await?.pop();
-    Ok(row.map(|(_, body)| attribute(&body, "INSTALLATION").to_owned()))
+    let installation = |(_, body): (String, String)| {
+        let row = document::read("system_attributes", HOLDER, &body)?;
+        Some(row.root().string("INSTALLATION").to_owned())
+    };
+    Ok(row.and_then(installation))
 }
 
 pub async fn set_holder(installation: &str, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
@@ -161,7 +168,8 @@ pub async fn detach(settings: &Settings, paths: &Paths) -> Result<(), QueryError
         // If the master has deleted this zone, the replication has deleted its row here too.
         &format!(
             "INSERT IGNORE INTO zone_pool VALUES ({zone_id}, 'zone-{zone_id}', '<ZONE><ID>{zone_id}</ID><NAME>zone-{zone_id}\
-             </NAME><STATE>0</STATE><TEMPLATE></TEMPLATE><SERVER_POOL></SERVER_POOL></ZONE>', 0, 0, 1, 1, 0)"
+             </NAME><STATE>{}</STATE><TEMPLATE></TEMPLATE><SERVER_POOL></SERVER_POOL></ZONE>', 0, 0, 1, 1, 0)",
+            one_objects::zone::State::Enabled.number()
         ),
         &alone.statement(),
         "COMMIT",

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use const_format::formatcp;
+use one_objects::vm;
 use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::{Database, Settings};
@@ -21,7 +23,7 @@ const GROWING_TABLES: [&str; 6] = [
     "vm_showback",
 ];
 
-const FINISHED_VMS: &str = "vm_pool WHERE state = 6";
+const FINISHED_VMS: &str = formatcp!("vm_pool WHERE state = {}", vm::State::Done.number());
 
 /// Measures every ten minutes, until it is dropped.
 pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {

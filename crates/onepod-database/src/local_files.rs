@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use one_objects::image;
+use one_objects::vm::{self, LcmState};
+use one_objects::xml::Node;
 use oned_conf::Document;
 use onepod_os::error::BoxError;
 use onepod_os::files;
@@ -12,7 +15,7 @@ use onepod_settings::Settings;
 use onepod_status::ObjectKind;
 
 use crate::datastores::{self, is_local};
-use crate::document::element;
+use crate::document;
 use crate::query::{self, QueryError};
 
 /// The key of oned.conf, and its default.
@@ -21,17 +24,6 @@ pub const DEFAULT_LOCATION: &str = "/var/lib/one/datastores";
 
 /// Bounds the memory for a large pool.
 const PAGE_ROWS: usize = 500;
-
-/// READY, USED, DISABLED, CLONE and `USED_PERS` of `enum ImageState`.
-const COMPLETE_IMAGES: [&str; 5] = ["1", "2", "3", "6", "8"];
-
-/// STOPPED and UNDEPLOYED; waiting for a host after one of the actions undeploy, undeploy-hard and stop; and the transfers
-/// to and from the front-end, with their failures (7.0.2 to 7.4.0, `enum VmState`, `VMActions::Action` and `LcmState`).
-const WITHOUT_HOST: &str = "(state IN (4, 9) OR state = 3 AND lcm_state IN (9, 10, 30, 31, 41, 42, 49, 50) OR state IN (1, 2) AND (\
-    short_body LIKE '%<ACTION><![CDATA[5]]>%' OR short_body LIKE '%<ACTION><![CDATA[6]]>%' OR short_body LIKE '%<ACTION><![CDATA[9]]>%'))";
-
-/// No transfer, or a failed one back to a host.
-const AT_REST: [&str; 3] = ["0", "49", "50"];
 
 /// These transfer drivers move a guest without a host to the front-end. The others leave its disks on their storage.
 const MOVING_DRIVERS: [&str; 2] = ["local", "ssh"];
@@ -77,12 +69,34 @@ impl fmt::Display for LocalFile {
 /// `location` is the effective [`LOCATION_KEY`].
 pub async fn list(location: &Path, settings: &Settings, paths: &Paths) -> Result<Vec<LocalFile>, QueryError> {
     let mut found = images(settings, paths).await?;
-    let query = format!("SELECT short_body, CAST(oid AS CHAR) FROM vm_pool WHERE {WITHOUT_HOST}");
+    let query = format!(
+        "SELECT short_body, CAST(oid AS CHAR) FROM vm_pool WHERE {}",
+        without_host()
+    );
     each_row(&query, settings, paths, |id, vm| {
         found.extend(disks(id, vm, location));
     })
     .await?;
     Ok(found)
+}
+
+/// The condition for the machines whose disks have left their host, or are on their way. A resumed one is pending first.
+fn without_host() -> String {
+    let mut actions = Vec::new();
+    for action in vm::Action::ALL.iter().filter(|action| action.parks()) {
+        actions.push(format!(
+            "short_body LIKE '%<ACTION><![CDATA[{}]]>%'",
+            action.number()
+        ));
+    }
+    format!(
+        "(state IN {} OR state = {} AND lcm_state IN {} OR state IN {} AND ({}))",
+        vm::State::sql_list(vm::State::is_parked),
+        vm::State::Active.number(),
+        LcmState::sql_list(LcmState::moves_parked_disks),
+        vm::State::sql_list(vm::State::awaits_deployment),
+        actions.join(" OR ")
+    )
 }
 
 /// The location of the datastores for these settings, also before oned.conf is rendered.
@@ -139,35 +153,40 @@ async fn each_row(
 }
 
 fn image(id: i32, body: &str, local_datastores: &BTreeSet<i64>) -> Option<LocalFile> {
-    let source = element(body, "SOURCE").filter(|source| source.starts_with('/'))?;
-    let is_here = local_datastores.contains(&element(body, "DATASTORE_ID")?.parse().ok()?);
-    let is_settled = COMPLETE_IMAGES.contains(&element(body, "STATE")?);
-    is_here.then_some(LocalFile {
-        is_settled,
-        ..LocalFile::new(ObjectKind::Image, id, element(body, "NAME")?, source)
+    let document = document::read("image_pool", id, body)?;
+    let image = document.root();
+    let source = image.string("SOURCE");
+    if !source.starts_with('/') || !local_datastores.contains(&image.number("DATASTORE_ID")?) {
+        return None;
+    }
+    Some(LocalFile {
+        is_settled: image.number::<image::State>("STATE")?.is_complete(),
+        ..LocalFile::new(ObjectKind::Image, id, image.string("NAME"), source)
     })
 }
 
-/// A user's text comes before the history, and only numbers become a part of a path.
-fn disks(id: i32, vm: &str, location: &Path) -> Vec<LocalFile> {
-    let history = vm.rsplit_once("<HISTORY>").unwrap_or_default().1;
-    let number = |xml, name| element(xml, name)?.parse::<u32>().ok();
-    let file = |disk| {
-        element(history, "TM_MAD").filter(|driver| MOVING_DRIVERS.contains(driver))?;
-        element(disk, "TYPE")
-            .filter(|kind| ["file", "fs", "swap"].contains(&kind.to_lowercase().as_str()))?;
-        let path = format!(
-            "{}/{id}/disk.{}",
-            number(history, "DS_ID")?,
-            number(disk, "DISK_ID")?
-        );
+/// Only numbers become a part of a path.
+fn disks(id: i32, body: &str, location: &Path) -> Vec<LocalFile> {
+    let Some(document) = document::read("vm_pool", id, body) else {
+        return Vec::new();
+    };
+    let vm = document.root();
+    let file = |disk: Node<'_>| {
+        let history = vm::last_history(vm)?;
+        let is_file = ["file", "fs", "swap"].contains(&disk.string("TYPE").to_lowercase().as_str());
+        if !is_file || !MOVING_DRIVERS.contains(&history.string("TM_MAD")) {
+            return None;
+        }
+        let (datastore, disk): (u32, u32) = (history.number("DS_ID")?, disk.number("DISK_ID")?);
+        let path = location.join(format!("{datastore}/{id}/disk.{disk}"));
+        // A failed transfer to a host leaves the disks here.
+        let state: LcmState = vm.number("LCM_STATE")?;
         Some(LocalFile {
-            is_settled: AT_REST.contains(&element(vm, "LCM_STATE")?),
-            ..LocalFile::new(ObjectKind::Vm, id, element(vm, "NAME")?, location.join(path))
+            is_settled: state == LcmState::LcmInit || (state.is_prolog() && state.is_failure()),
+            ..LocalFile::new(ObjectKind::Vm, id, vm.string("NAME"), path)
         })
     };
-    let disks = element(vm, "TEMPLATE").unwrap_or_default().split("</DISK>");
-    disks.filter_map(file).collect()
+    vm.all("TEMPLATE/DISK").into_iter().filter_map(file).collect()
 }
 
 #[cfg(test)]
@@ -185,7 +204,7 @@ mod tests {
         ] {
             let vm = format!(
                 "<VM><NAME>web</NAME><LCM_STATE>0</LCM_STATE><TEMPLATE><DISK><DISK_ID>2</DISK_ID><TYPE><![CDATA[{kind}]]></TYPE></DISK></TEMPLATE>\
-                 <HISTORY><DS_ID>100</DS_ID><TM_MAD><![CDATA[{driver}]]></TM_MAD></HISTORY></VM>"
+                 <HISTORY_RECORDS><HISTORY><DS_ID>100</DS_ID><TM_MAD><![CDATA[{driver}]]></TM_MAD></HISTORY></HISTORY_RECORDS></VM>"
             );
             let expected = LocalFile::new(ObjectKind::Vm, 7, "web", "/srv/100/7/disk.2");
             assert_eq!(disks(7, &vm, Path::new("/srv/")), vec![expected; count], "{vm}");
@@ -202,7 +221,7 @@ mod tests {
             (1, 100, false),
         ] {
             let body = format!(
-                "<NAME>a</NAME><SOURCE>/a</SOURCE><STATE>{state}</STATE><DATASTORE_ID>{datastore}</DATASTORE_ID>"
+                "<IMAGE><NAME>a</NAME><SOURCE>/a</SOURCE><STATE>{state}</STATE><DATASTORE_ID>{datastore}</DATASTORE_ID></IMAGE>"
             );
             assert_eq!(
                 image(0, &body, &[1].into()).is_some_and(|file| file.is_settled),

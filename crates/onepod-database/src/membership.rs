@@ -3,7 +3,7 @@
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::document::attribute;
+use super::document;
 use super::query::{self, QueryError};
 use super::tables::MEMBERSHIP;
 
@@ -30,9 +30,10 @@ impl Membership {
             .await?
             .pop()
             .and_then(|(_, body)| {
+                let row = document::read("system_attributes", MEMBERSHIP, &body)?;
                 Some(Self {
-                    zone_id: attribute(&body, "ID").parse().ok()?,
-                    is_slave: attribute(&body, "ROLE") == "slave",
+                    zone_id: row.root().number("ID")?,
+                    is_slave: row.root().string("ROLE") == "slave",
                 })
             }))
     }

@@ -1,13 +1,16 @@
-//! The objects of a database, without oned: their numbers, to compare a restored database with the original, and where their files are.
+//! The objects of a database, without oned: their numbers, to compare a restored database with the original, and their states.
 
 use std::collections::BTreeMap;
 
 use mysql_async::prelude::Queryable as _;
+use one_objects::vm::{LcmState, State};
 use onepod_os::paths::Paths;
 use onepod_settings::{MySql, Settings};
 
 use super::mysql::{self, MySqlError};
 use super::query;
+#[doc(hidden)]
+pub use crate::compat::{LocalImage, local_images, vm_states};
 
 /// Rows by table, such as `vm_pool`. Deleted virtual machines count too.
 pub type Objects = BTreeMap<String, i64>;
@@ -28,29 +31,14 @@ pub async fn count(settings: &Settings, paths: &Paths) -> Result<Objects, String
 }
 
 /// Each pair of `STATE` and `LCM_STATE` that a virtual machine in one of the two states has.
-pub async fn vm_states(server: &MySql, [one, other]: [i32; 2]) -> Result<Vec<(i32, usize)>, MySqlError> {
-    let name = server.name();
+pub async fn states_of_vms(server: &MySql, states: [State; 2]) -> Result<Vec<(State, LcmState)>, MySqlError> {
+    let (name, [one, other]) = (server.name(), states.map(State::number));
     let query =
         format!("SELECT DISTINCT state, lcm_state FROM `{name}`.vm_pool WHERE state IN ({one}, {other})");
-    mysql::with_connection(server, async |connection| Ok(connection.query(query).await?)).await
-}
-
-/// An image whose file is on the front-end.
-#[derive(Debug)]
-pub struct LocalImage {
-    pub id: String,
-    pub name: String,
-    pub source: String,
-}
-
-/// Part of the released interface. [`crate::local_files::list`] also has the disks of guests.
-pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalImage>, String> {
-    let images = crate::local_files::images(settings, paths).await?.into_iter();
-    Ok(images
-        .map(|file| LocalImage {
-            id: file.id.to_string(),
-            name: file.name,
-            source: file.path.display().to_string(),
-        })
+    let rows: Vec<(i32, i32)> =
+        mysql::with_connection(server, async |connection| Ok(connection.query(query).await?)).await?;
+    Ok(rows
+        .into_iter()
+        .map(|(state, lcm_state)| (state.into(), lcm_state.into()))
         .collect())
 }

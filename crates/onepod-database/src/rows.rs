@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use const_format::formatcp;
+use one_objects::vm;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
@@ -9,7 +11,7 @@ use onepod_settings::{Database, Settings};
 use crate::query::{self, QueryError};
 
 /// The rows of `vm_pool` that are not in the state DONE.
-pub const LIVE_VMS: &str = "state <> 6";
+pub const LIVE_VMS: &str = formatcp!("state <> {}", vm::State::Done.number());
 
 #[derive(Debug, Clone, Copy)]
 pub struct Rows<'a> {

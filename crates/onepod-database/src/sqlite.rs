@@ -7,6 +7,7 @@
 //! Opening the file rolls back the journal of a killed oned, as oned itself would. Nothing else is written but the mark of
 //! the bootstrap.
 
+use std::borrow::Cow;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -75,10 +76,19 @@ pub(super) fn pairs(path: &Path, query: &str) -> Result<Vec<(String, String)>, Q
         connection.busy_timeout(BUSY_TIMEOUT_BESIDE_ONED)?;
         connection
             .prepare(query)?
-            .query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?
+            .query_map([], |row| Ok((text_of(row, 0)?, text_of(row, 1)?)))?
             .collect()
     };
     read().map_err(failed(path))
+}
+
+/// sqlite stores any bytes as text. One such row must not fail its query, nor pass for a document, so it gets a character that XML
+/// cannot carry.
+fn text_of(row: &rusqlite::Row<'_>, column: usize) -> rusqlite::Result<String> {
+    Ok(match String::from_utf8_lossy(row.get_ref(column)?.as_bytes()?) {
+        Cow::Borrowed(text) => text.to_owned(),
+        Cow::Owned(damaged) => damaged.replace(char::REPLACEMENT_CHARACTER, "\u{ffff}"),
+    })
 }
 
 fn failed(path: &Path) -> impl FnOnce(rusqlite::Error) -> QueryError {

@@ -1,11 +1,13 @@
 //! The state of the zone in the database, for the time in which oned does not run. oned reads it at its start (7.4.0,
 //! `src/nebula/Nebula.cc`; the document is that of `src/zone/Zone.cc`).
 
+use one_objects::xml::{self, Document, Edits, Node};
+use one_objects::zone::State;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::document::{put, take};
+use super::document;
 use super::membership::Membership;
 use super::query::{self, QueryError};
 
@@ -21,9 +23,6 @@ pub const DECLARED: &str = "ONEPOD_DECLARED";
 
 /// The attribute by which a client of the API can tell a clone.
 pub const CLONE: &str = "ONEPOD_CLONE";
-
-const ENABLED: &str = "<STATE>0</STATE>";
-const DISABLED: &str = "<STATE>1</STATE>";
 
 /// Disables the zone, and sets an attribute that says why. Returns whether the zone is disabled: those of a federation are not changed.
 pub async fn disable(
@@ -59,10 +58,18 @@ pub async fn update(
     let condition = own.map_or("TRUE".to_owned(), |own| format!("oid = {}", own.zone_id));
     let zones = format!("SELECT CAST(oid AS CHAR), body FROM zone_pool WHERE {condition}");
     for (id, body) in query::pairs(&zones, settings, paths).await? {
-        let (rest, old) = take(&body, attribute);
+        let Some(document) = document::read("zone_pool", &id, &body) else {
+            continue;
+        };
+        let Some(template) = document.root().find("TEMPLATE") else {
+            continue;
+        };
+        let old = template.string(attribute);
         let new = change(old);
-        if let Some(body) = put(&rest, attribute, &new).filter(|_| new != old) {
-            store(&body, &format!("oid = {id}"), settings, paths).await?;
+        if new != old {
+            let mut edits = Edits::default();
+            set_attribute(template, attribute, &new, &mut edits);
+            store(&edits.apply(&document), &format!("oid = {id}"), settings, paths).await?;
         }
     }
     Ok(())
@@ -77,7 +84,8 @@ async fn store(body: &str, condition: &str, settings: &Settings, paths: &Paths) 
 
 pub async fn is_disabled(settings: &Settings, paths: &Paths) -> Result<bool, String> {
     let body = only_zone(settings, paths).await?;
-    Ok(body.is_some_and(|body| body.contains(DISABLED)))
+    let document = body.as_deref().and_then(|body| Document::parse(body).ok());
+    Ok(document.is_some_and(|zone| zone.root().number("STATE") == Some(State::Disabled)))
 }
 
 async fn only_zone(settings: &Settings, paths: &Paths) -> Result<Option<String>, QueryError> {
@@ -87,11 +95,21 @@ async fn only_zone(settings: &Settings, paths: &Paths) -> Result<Option<String>,
 
 /// `None` for a document of another form. A zone that is disabled without the attribute does not get it.
 fn disabled(body: &str, attribute: &str, value: &str) -> Option<String> {
-    let (rest, old) = take(body, attribute);
-    if body.contains(DISABLED) && old.is_empty() {
+    let document = Document::parse(body).ok()?;
+    let zone = document.root();
+    let template = zone.find("TEMPLATE")?;
+    if zone.number::<State>("STATE")? == State::Disabled && template.string(attribute).is_empty() {
         return Some(body.to_owned());
     }
-    put(&rest.replacen(ENABLED, DISABLED, 1), attribute, value).filter(|body| body.contains(DISABLED))
+    let mut edits = Edits::default();
+    edits.set(zone, "STATE", &State::Disabled.number());
+    set_attribute(template, attribute, value, &mut edits);
+    Some(edits.apply(&document))
+}
+
+fn set_attribute(template: Node<'_>, name: &str, value: &str, edits: &mut Edits) {
+    edits.remove(template.all(name));
+    edits.prepend(template, xml::attribute(name, value));
 }
 
 #[cfg(test)]

@@ -76,17 +76,7 @@ pub async fn compare(master: &Client, slave: &Client, has_checksums: bool) -> Re
 
 /// Whether the master's log has the position of a slave's running oned, which the slave's database may not have.
 pub async fn can_continue(master: &Client, slave: &Client) -> Result<bool, BoxError> {
-    let mut position = None;
-    let read = slave.elements("one.zone.raftstatus", &[], |part| {
-        position = position.or(part
-            .text
-            .trim()
-            .parse()
-            .ok()
-            .filter(|_| part.name == "FEDLOG_INDEX"));
-    });
-    read.await?;
-    Ok(match position {
+    Ok(match slave.raft_status().await?.federation_index {
         Some(position) if position != NOT_SHARED => behind(master, position).await?.is_in_log,
         _ => false,
     })

@@ -9,7 +9,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::Argument::{Int, Ints, Text};
-use one_xmlrpc::{Client, Credentials, Element, Error};
+use one_xmlrpc::{Client, Credentials, Element, Error, UserRef};
 use onepod_database::federation as local;
 use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::format::hexadecimal;
@@ -90,7 +90,7 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
     };
     let id = link_user(master).await?;
     let key = one_key(settings, paths)?;
-    let mut user = read_user(master, id).await?;
+    let mut user = master.user_document(UserRef::Id(id)).await?;
     if Published::open(user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")), &key).as_ref() != Some(&wanted)
     {
         let attribute = format!("{LOGINS_ATTRIBUTE} = \"{}\"", wanted.seal(&key)?);
@@ -100,7 +100,7 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
     if user.text_at("LOGIN_TOKEN/TOKEN").is_empty() {
         let without_expiry = [Text(LINK_USER), Text(""), Int(-1), Int(-1)];
         master.execute("one.user.login", &without_expiry).await?;
-        user = read_user(master, id).await?;
+        user = master.user_document(UserRef::Id(id)).await?;
     }
     Ok(Secret::new(user.text_at("LOGIN_TOKEN/TOKEN")))
 }
@@ -116,14 +116,6 @@ async fn link_user(master: &Client) -> Result<i32, BoxError> {
     Ok(sql::column(master, &query).await?.concat().parse()?)
 }
 
-/// The document of a user. The id -1 stands for the caller.
-async fn read_user(client: &Client, id: i32) -> Result<Element, Error> {
-    let mut user = Element::default();
-    let visit = |child| user.children.push(child);
-    client.elements("one.user.info", &[Int(id)], visit).await?;
-    Ok(user)
-}
-
 /// A slave's connection to its master, as oneadmin.
 #[derive(Debug, Clone)]
 pub struct Master {
@@ -135,7 +127,7 @@ pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> 
     let address = &link.master;
     let client = Client::new(address.clone(), Credentials::new(LINK_USER, link.token.expose())?);
     let advice = "Run `onepod zone link NAME --address ADDRESS` on the master again, and apply the Secret that it prints";
-    let user = match read_user(&client, -1).await {
+    let user = match client.user_document(UserRef::Caller).await {
         Err(error @ Error::Authentication { .. }) => {
             let message = format!(
                 "the master at {address} rejects the link: the link is outdated or belongs to another \
@@ -178,7 +170,7 @@ pub struct Current {
 impl Current {
     pub async fn read(settings: &Settings, paths: &Paths) -> Result<Self, BoxError> {
         let [oneadmin, serveradmin, link_user] = local::system_users(settings, paths).await?;
-        let sealed = local::attribute(&link_user, LOGINS_ATTRIBUTE);
+        let sealed = &published_in(&link_user);
         let published = Published::open(sealed, &one_key(settings, paths)?).unwrap_or_default();
         let password = published
             .passwords
@@ -204,7 +196,7 @@ impl Current {
 /// Fails if the key in a slave's settings is not that of the federation whose users are in the slave's database.
 pub async fn check_key(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     let [.., link_user] = local::system_users(settings, paths).await?;
-    let sealed = local::attribute(&link_user, LOGINS_ATTRIBUTE);
+    let sealed = &published_in(&link_user);
     if sealed.is_empty()
         || settings
             .one_key()
@@ -219,7 +211,14 @@ pub async fn check_key(settings: &Settings, paths: &Paths) -> Result<(), BoxErro
 }
 
 fn has_password(user_document: &str, password: &str) -> bool {
-    local::attribute(user_document, "PASSWORD") == hexadecimal(&Sha256::digest(password))
+    let digest = hexadecimal(&Sha256::digest(password));
+    Element::parse(user_document).is_ok_and(|user| user.text_at("PASSWORD") == digest)
+}
+
+/// Empty without such a user.
+fn published_in(link_user: &str) -> String {
+    let user = Element::parse(link_user).unwrap_or_default();
+    user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")).to_owned()
 }
 
 /// Copies oneadmin's row from the master if the slave has another password, and returns whether it has done so.

@@ -41,7 +41,7 @@ impl Zone {
 
 pub async fn zones(client: &Client) -> Result<Vec<Zone>, Error> {
     let mut zones = Vec::new();
-    let read = client.elements("one.zonepool.info", &[], |zone| {
+    let read = client.each_zone(|zone| {
         zones.extend(zone.text_at("ID").parse().map(|id| Zone {
             id,
             name: zone.text_at("NAME").to_owned(),

@@ -13,7 +13,7 @@ pub(crate) struct RunningRole {
 impl RunningRole {
     pub(crate) async fn read(client: &Client) -> Result<Self, Error> {
         let mut role = Self::default();
-        let read = client.elements("one.system.config", &[], |attribute| {
+        let read = client.each_setting(|attribute| {
             if attribute.name == "FEDERATION" {
                 role = Self {
                     mode: attribute.text_at("MODE").to_uppercase(),

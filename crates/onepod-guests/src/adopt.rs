@@ -30,6 +30,7 @@ mod networks;
 mod persistent_copies;
 mod rows;
 mod snapshots;
+mod values;
 
 use definition::Definition;
 

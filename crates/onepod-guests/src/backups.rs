@@ -5,14 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::xml::{Edits, Node};
 use onepod_database::ids::VMS;
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::vm::BACKUP_CONFIG;
-use crate::xml::{Edits, Path as _};
 
 pub(crate) async fn start_new_chains(vms: &BTreeSet<i32>, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
     let condition = format!("{} AND body LIKE '%<LAST_INCREMENT_ID>%'", among(vms));
@@ -20,8 +19,8 @@ pub(crate) async fn start_new_chains(vms: &BTreeSet<i32>, front_end: FrontEnd<'_
 }
 
 /// As `onevm backup --reset` does. A merge of increments that no driver ends would also refuse all backups.
-pub(crate) fn start_new_chain(vm: Node<'_, '_>, edits: &mut Edits) {
-    let Some(configuration) = vm.at(BACKUP_CONFIG) else {
+pub(crate) fn start_new_chain(vm: Node<'_>, edits: &mut Edits) {
+    let Some(configuration) = vm.find(BACKUP_CONFIG) else {
         return;
     };
     for (name, value) in [

@@ -17,10 +17,14 @@ use judge::{Verdict, has_booted_since, is_in_place, judge};
 /// Keeps the record from growing with guests times hosts, also where hosts share a folder that the scan takes for their own.
 const MAX_SIGHTINGS_OF_GUEST: usize = 3;
 
+const DAMAGED: &str = "its XML there is damaged";
+
 /// What the database has, as far as the record names it.
 #[derive(Debug, Default)]
 pub(crate) struct Known {
     pub(crate) unconfirmed: BTreeMap<i32, Vm>,
+    /// The unconfirmed ones whose XML is damaged.
+    pub(crate) unreadable: BTreeSet<i32>,
     pub(crate) live: BTreeSet<i32>,
     pub(crate) terminated: BTreeSet<i32>,
 }
@@ -39,9 +43,12 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
     let mut open = BTreeSet::new();
     for (id, mut seen) in by_id {
         let vm = known.unconfirmed.get(&id);
+        let is_unreadable = vm.is_none() && known.unreadable.contains(&id);
         keep_likeliest(&mut seen, vm);
         let verdict = match (vm, seen.first()) {
             (Some(vm), best) => judge(vm, best, record),
+            (None, Some(_)) if is_unreadable => Verdict::Differs(Kind::Changed, vec![DAMAGED.to_owned()]),
+            (None, None) if is_unreadable => Verdict::Unverified,
             (None, Some(best)) if is_unknown(best, known) => Verdict::Differs(Kind::Unknown, Vec::new()),
             (None, _) => continue,
         };
@@ -59,7 +66,9 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
             }),
         }
         open.insert(id);
-        record.unconfirmed.extend(vm.map(|_| id));
+        if vm.is_some() || is_unreadable {
+            record.unconfirmed.insert(id);
+        }
         record.sightings.extend(seen);
     }
     record.volumes.retain(|id, _| open.contains(id));
@@ -67,7 +76,8 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
 
 /// The sightings of each guest and of each unconfirmed virtual machine. A guest of another cloud becomes a remark.
 fn take_sightings(record: &mut Record, known: &Known) -> BTreeMap<i32, Vec<Guest>> {
-    let mut by_id: BTreeMap<i32, Vec<Guest>> = known.unconfirmed.keys().map(|id| (*id, Vec::new())).collect();
+    let ids = known.unconfirmed.keys().chain(&known.unreadable);
+    let mut by_id: BTreeMap<i32, Vec<Guest>> = ids.map(|id| (*id, Vec::new())).collect();
     for guest in mem::take(&mut record.sightings) {
         let created = known.unconfirmed.get(&guest.id).and_then(|vm| vm.guest.created);
         if created

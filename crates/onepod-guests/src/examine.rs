@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
+use one_objects::vm::State;
 use onepod_database::counters;
 use onepod_database::ids::{Evidence, VMS};
 use onepod_database::rows::LIVE_VMS;
@@ -16,6 +17,7 @@ use crate::guest::{Guest, Place};
 use crate::record::Record;
 use crate::scan::{Answers, Listings, Question, Timeouts};
 use crate::storage::volumes;
+use crate::unreadable::Unreadable;
 use crate::vm::Vm;
 use crate::{FrontEnd, backups, images, orders, protect, scan, traces, unfinished};
 
@@ -30,9 +32,6 @@ const TIMEOUTS: Timeouts = Timeouts {
     places: Duration::from_mins(2),
     pools: Duration::from_mins(15),
 };
-
-/// PENDING, HOLD and CLONING.
-const WAITING_VMS: &str = "state IN (1, 2, 10)";
 
 const MAX_REMARKS_OF_PLACE: usize = 20;
 
@@ -56,12 +55,14 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
         adopting: earlier.adopting,
         protections: earlier.protections,
         waiting: orders::hold_all(front_end).await?,
+        unreadable: Unreadable::find(front_end).await?,
         ..Record::default()
     };
     note_replaced_vms(&mut record, front_end).await?;
     let last = counters::read(front_end.settings, paths).await?.remove(VMS);
     let mut directories = traces::directories(paths);
-    let waiting = front_end.ids(VMS, WAITING_VMS).await?;
+    let without_host = format!("state IN {}", State::sql_list(State::awaits_deployment));
+    let waiting = front_end.ids(VMS, &without_host).await?;
     directories.retain(|id, _| Some(*id) > last || waiting.contains(id));
     record.sightings.extend(
         directories
@@ -100,6 +101,10 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
             format::count(record.silent.len(), "host has", "hosts have")
         );
     }
+    if !record.unreadable.is_empty() {
+        let objects = format::list(&record.unreadable.names());
+        tracing::warn!("recovery: the database has damaged XML for {objects}: see `onepod status`");
+    }
     if !record.waiting.is_empty() {
         tracing::warn!(
             "recovery: {} from before the backup on hold: run `onepod recover`",
@@ -111,11 +116,20 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
 
 /// The replaced database tells of guests on silent hosts, and of changes of devices that leave no trace on a host.
 async fn note_replaced_vms(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    let bodies = traces::replaced_vms(front_end.paths).into_values();
-    let replaced: Vec<Vm> = bodies
-        .filter_map(|body| Vm::parse(&body).ok())
-        .filter(|vm| !vm.is_dummy)
-        .collect();
+    let mut replaced = Vec::new();
+    for (id, body) in traces::replaced_vms(front_end.paths) {
+        match Vm::parse(&body) {
+            Ok(vm) if vm.is_dummy => {}
+            Ok(vm) => replaced.push(vm),
+            Err(error) => {
+                let remarks = record
+                    .remarks
+                    .entry("the replaced database".to_owned())
+                    .or_default();
+                remarks.insert(format!("VM {id} cannot be read: {error}"));
+            }
+        }
+    }
     let restored = front_end
         .vms(&replaced.iter().map(|vm| vm.guest.id).collect())
         .await?;
@@ -144,7 +158,9 @@ pub(crate) async fn repeat(
         .collect();
     // No sighting of a dismissed guest was kept.
     let asks_all = wanted.iter().any(|id| record.difference(*id).is_err());
-    places.extend((asks_all || !record.differences.is_empty()).then_some(Place::FrontEnd));
+    if asks_all || !record.differences.is_empty() {
+        places.insert(Place::FrontEnd);
+    }
     for (name, host) in front_end.hosts().await? {
         if host.is_offline {
             places.remove(&Place::Host(name));
@@ -166,6 +182,14 @@ async fn ask(
     front_end: FrontEnd<'_>,
 ) -> Result<Findings, BoxError> {
     places.extend(record.sightings.iter().map(|guest| guest.place.clone()));
+    places.extend(
+        record
+            .unreadable
+            .host_names(front_end)
+            .await?
+            .into_iter()
+            .map(Place::Host),
+    );
     places.remove(&Place::Nowhere);
     if places.is_empty() {
         record.silent.clear();
@@ -217,9 +241,9 @@ fn note_answers(record: &mut Record, answers: Answers, hosts: &BTreeMap<String, 
                 remarks.extend(answer.remarks.into_iter().take(MAX_REMARKS_OF_PLACE));
                 findings.evidence.add(&answer.highest_ids);
                 let unread = answer.unread.pop_first();
-                findings
-                    .documents
-                    .extend(unread.is_none().then(|| (place.clone(), answer.documents)));
+                if unread.is_none() {
+                    findings.documents.insert(place.clone(), answer.documents);
+                }
                 unread.map(|(datastore, error)| format!("datastore {datastore}: {error}"))
             },
         );
@@ -281,8 +305,16 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
             .map(|guest| &guest.id)
             .collect::<BTreeSet<_>>(),
     );
+    let mut unconfirmed = front_end.vms(&record.unconfirmed).await?;
+    let mut unread = record.unconfirmed.clone();
+    unread.retain(|id| !unconfirmed.contains_key(id));
+    let has_repairs = record.unreadable.refresh(&unread, front_end).await?;
+    if has_repairs {
+        unconfirmed.extend(front_end.vms(&unread).await?);
+    }
     let known = Known {
-        unconfirmed: front_end.vms(&record.unconfirmed).await?,
+        unconfirmed,
+        unreadable: &record.unreadable.of(VMS) & &record.unconfirmed,
         live: front_end.ids(VMS, &format!("{seen} AND {LIVE_VMS}")).await?,
         terminated: front_end
             .ids(VMS, &format!("{seen} AND NOT ({LIVE_VMS})"))
@@ -298,7 +330,7 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
         backups::start_new_chains(&freed, front_end).await?;
         orders::hold_overdue(&freed, front_end).await?;
     }
-    if !freed.is_empty() || !record.waiting.is_empty() {
+    if has_repairs || !freed.is_empty() || !record.waiting.is_empty() {
         orders::refresh(record, front_end).await?;
     }
     protect::apply(record, front_end).await

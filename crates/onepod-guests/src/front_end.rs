@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use one_objects::host;
+use one_objects::vm::DUMMY_DRIVER;
+use one_objects::xml::{self, Document, Edits, Node};
 use onepod_database::local_files;
 use onepod_database::rows::{LIVE_VMS, Rows};
 use onepod_os::error::{BoxError, fail};
@@ -9,13 +12,8 @@ use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::Settings;
-use roxmltree::Node;
 
-use crate::vm::{DUMMY, Vm};
-use crate::xml::{self, Edits, Path as _};
-
-/// `enum HostState`.
-const OFFLINE: i32 = 8;
+use crate::vm::Vm;
 
 /// The XML of a large cloud would not fit into the pod's memory at once.
 pub(crate) const ROWS_PER_QUERY: usize = 500;
@@ -52,15 +50,15 @@ impl<'a> FrontEnd<'a> {
     /// The hosts that are machines, by their names.
     pub(crate) async fn hosts(self) -> Result<BTreeMap<String, Host>, BoxError> {
         let read = |(id, body): (i32, String)| {
-            let document = xml::parse(&body).ok()?;
-            let root = document.root_element();
+            let document = Document::parse(&body).ok()?;
+            let root = document.root();
             let host = Host {
                 id,
                 cluster: root.number("CLUSTER_ID")?,
                 driver: root.string("VM_MAD").to_owned(),
-                is_offline: root.number("STATE") == Some(OFFLINE),
+                is_offline: root.number("STATE") == Some(host::State::Offline),
             };
-            (host.driver != DUMMY).then(|| (root.string("NAME").to_owned(), host))
+            (host.driver != DUMMY_DRIVER).then(|| (root.string("NAME").to_owned(), host))
         };
         Ok(self
             .rows
@@ -87,12 +85,12 @@ impl<'a> FrontEnd<'a> {
         self.read("vm_pool", &condition, |vm| Vm::read(vm).ok()).await
     }
 
-    /// What `read` finds in the objects that meet an SQL condition. oned cannot load a damaged object, so that is left out.
+    /// What `read` finds in the objects that meet an SQL condition. A damaged object is left out, and `unreadable` names it.
     pub(crate) async fn read<T>(
         self,
         pool: &str,
         condition: &str,
-        read: impl Fn(Node<'_, '_>) -> Option<T>,
+        read: impl Fn(Node<'_>) -> Option<T>,
     ) -> Result<BTreeMap<i32, T>, BoxError> {
         let mut found = BTreeMap::new();
         for part in Vec::from_iter(self.ids(pool, condition).await?).chunks(ROWS_PER_QUERY) {
@@ -100,7 +98,7 @@ impl<'a> FrontEnd<'a> {
             found.extend(
                 bodies
                     .iter()
-                    .filter_map(|(id, body)| Some((*id, read(xml::parse(body).ok()?.root_element())?))),
+                    .filter_map(|(id, body)| Some((*id, read(Document::parse(body).ok()?.root())?))),
             );
         }
         Ok(found)
@@ -111,7 +109,7 @@ impl<'a> FrontEnd<'a> {
         self,
         pool: &str,
         condition: &str,
-        change: impl Fn(Node<'_, '_>, &mut Edits),
+        change: impl Fn(Node<'_>, &mut Edits),
     ) -> Result<(), BoxError> {
         'parts: for part in Vec::from_iter(self.ids(pool, condition).await?).chunks(ROWS_PER_QUERY) {
             for _ in 0..MAX_PASSES {

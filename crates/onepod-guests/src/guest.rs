@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::net::Ipv4Addr;
 
-use roxmltree::Node;
+use one_objects::xml::Node;
 use serde::{Deserialize, Serialize};
 
 use crate::storage::domain::Domain;
 use crate::storage::folder::{DiskFile, Folder, image_name};
 use crate::storage::volumes;
 use crate::text::{bounded, format_mac, parse_mac};
-use crate::xml::Path as _;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Place {
@@ -52,7 +51,7 @@ pub(crate) struct Nic {
 }
 
 impl Nic {
-    pub(crate) fn read(nic: Node<'_, '_>) -> Option<Self> {
+    pub(crate) fn read(nic: Node<'_>) -> Option<Self> {
         Some(Self {
             mac: parse_mac(nic.string("MAC"))?,
             ip: nic.number("IP"),
@@ -72,7 +71,7 @@ impl fmt::Display for Nic {
 }
 
 /// The elements of a virtual machine that can have a lease.
-pub(crate) fn interfaces<'a>(vm: Node<'a, 'a>) -> Vec<Node<'a, 'a>> {
+pub(crate) fn interfaces(vm: Node<'_>) -> Vec<Node<'_>> {
     ["TEMPLATE/NIC", "TEMPLATE/NIC_ALIAS", "TEMPLATE/PCI"]
         .map(|path| vm.all(path))
         .concat()
@@ -108,16 +107,16 @@ pub(crate) struct Guest {
 
 impl Guest {
     /// `None` for a domain that OpenNebula has not made.
-    pub(crate) fn of_domain(domain: Node<'_, '_>) -> Option<Self> {
+    pub(crate) fn of_domain(domain: Node<'_>) -> Option<Self> {
         let devices = Domain::read(domain);
         let sources = devices.drives.iter().map(|drive| drive.source.clone());
         Some(Self {
             id: domain.string("name").strip_prefix("one-")?.parse().ok()?,
-            created: domain.number("metadata/vm/stime"),
-            name: bounded(domain.string("metadata/vm/name")),
-            owner: bounded(domain.string("metadata/vm/uname")),
+            created: domain.number("metadata/one:vm/one:stime"),
+            name: bounded(domain.string("metadata/one:vm/one:name")),
+            owner: bounded(domain.string("metadata/one:vm/one:uname")),
             datastore: domain
-                .string("metadata/vm/system_datastore")
+                .string("metadata/one:vm/one:system_datastore")
                 .rsplit('/')
                 .nth(1)
                 .and_then(|id| id.parse().ok()),

@@ -1,9 +1,9 @@
 //! Ends the history records that the backup has left open. A virtual machine in a migration has two.
 
+use one_objects::xml;
 use onepod_os::error::BoxError;
 
 use crate::FrontEnd;
-use crate::xml::{self, Path as _};
 
 /// Returns the statements.
 pub(crate) async fn close(vm: i32, now: i64, front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {

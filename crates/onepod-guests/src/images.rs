@@ -7,7 +7,6 @@ use onepod_os::error::BoxError;
 use crate::FrontEnd;
 use crate::storage::folder::{DiskFile, Stamps};
 use crate::storage::volumes::Volumes;
-use crate::xml::Path as _;
 
 const POOL: &str = "image_pool";
 const PERSISTENT: &str = "body LIKE '%<PERSISTENT>1<%'";

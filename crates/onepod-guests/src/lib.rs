@@ -31,9 +31,9 @@ mod storage;
 mod text;
 mod traces;
 mod unfinished;
+mod unreadable;
 mod vm;
 mod watch;
-mod xml;
 
 pub use examine::begin;
 pub use front_end::FrontEnd;

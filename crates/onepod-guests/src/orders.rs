@@ -23,15 +23,31 @@ use order::Subject;
 
 /// Returns the names of all that wait. oned must not run.
 pub(crate) async fn hold_all(front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {
-    actions::hold(front_end).await?;
-    retention::hold(front_end).await?;
-    services::hold(front_end).await?;
+    for pool in [
+        actions::POOL,
+        retention::OF_VMS.pool,
+        retention::OF_JOBS.pool,
+        services::POOL,
+    ] {
+        hold(pool, "TRUE", front_end).await?;
+    }
     let mut record = Record::default();
-    record
-        .waiting
-        .extend(would_purge(front_end).await?.then(|| Subject::Purge.to_string()));
+    if would_purge(front_end).await? {
+        record.waiting.push(Subject::Purge.to_string());
+    }
     refresh(&mut record, front_end).await?;
     Ok(record.waiting)
+}
+
+/// Holds the orders in the objects of a pool that meet an SQL condition.
+pub(crate) async fn hold(pool: &str, condition: &str, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    match pool {
+        actions::POOL => actions::hold(condition, front_end).await,
+        services::POOL => services::hold(condition, front_end).await,
+        _ if pool == retention::OF_VMS.pool => retention::OF_VMS.hold(condition, front_end).await,
+        _ if pool == retention::OF_JOBS.pool => retention::OF_JOBS.hold(condition, front_end).await,
+        _ => Ok(()),
+    }
 }
 
 /// Whether the database has something that the purge deletes, now or later.

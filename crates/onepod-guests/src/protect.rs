@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use one_objects::lock::Level;
+use one_objects::xml::Document;
 use onepod_database::ids::{NETWORKS, VMS};
 use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, fail};
@@ -15,14 +17,12 @@ use crate::front_end::{MAX_PASSES, ROWS_PER_QUERY, among};
 use crate::guest::Guest;
 use crate::record::{Locks, Protections, Record};
 use crate::storage::folder::image_name;
-use crate::xml::{self, Path as _};
 
 pub(crate) mod leases;
 mod locks;
 mod vlans;
 
 use leases::Claims;
-use locks::Level;
 
 /// Makes the database protect exactly the record's differences and unverified virtual machines, and stores the record.
 pub(crate) async fn apply(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
@@ -99,8 +99,15 @@ async fn lock(
                 locks.remove(id);
                 continue;
             };
-            let changed = locks::update(*id, body, wanted.get(id).copied(), locks)?;
-            statements.extend(changed.map(|new| locks::statement(pool, *id, body, &new, front_end.rows)));
+            let (level, rows) = (wanted.get(id).copied(), front_end.rows);
+            let statement = match locks::update(*id, body, level, locks) {
+                Ok(changed) => changed.map(|new| locks::statement(pool, *id, body, &new, rows)),
+                // `unreadable` names it.
+                Err(_) => {
+                    level.and_then(|level| locks::statement_for_damaged(pool, *id, body, level, locks, rows))
+                }
+            };
+            statements.extend(statement);
         }
         has_changes |= commit(statements, record, front_end).await?;
     }
@@ -163,7 +170,9 @@ async fn hold(
     };
     for (id, body) in &networks {
         // oned cannot load a damaged network either, so it gives out none of its addresses.
-        let Ok(network) = xml::parse(body) else { continue };
+        let Ok(network) = Document::parse(body) else {
+            continue;
+        };
         let changed = leases::update(
             &network,
             &claims,

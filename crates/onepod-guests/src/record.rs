@@ -8,7 +8,7 @@ use std::io::Read as _;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use flate2::Compression;
 use flate2::read::{ZlibDecoder, ZlibEncoder};
-use onepod_database::federation::attribute;
+use one_objects::xml::Document;
 use onepod_os::error::BoxError;
 use onepod_os::files::{
     self,
@@ -22,6 +22,7 @@ use crate::difference::Difference;
 use crate::guest::Guest;
 use crate::storage::folder::Stamps;
 use crate::storage::volumes::Volumes;
+use crate::unreadable::Unreadable;
 
 const NAME: &str = "ONEPOD_RECOVERY";
 
@@ -65,6 +66,8 @@ pub(crate) struct Record {
     pub(crate) protections: Protections,
     /// The names of the orders that waited at the last look. Except for the purge, an order's own object says whether it waits.
     pub(crate) waiting: Vec<String>,
+    #[serde(skip_serializing_if = "Unreadable::is_empty")]
+    pub(crate) unreadable: Unreadable,
 }
 
 /// What onepod has changed. An entry goes only after its change was seen undone.
@@ -111,7 +114,7 @@ impl Record {
     }
 
     fn decode(body: &str) -> Result<Self, BoxError> {
-        let stored = BASE64_STANDARD.decode(attribute(body, "RECOVERY"))?;
+        let stored = BASE64_STANDARD.decode(Document::parse(body)?.root().text())?;
         if stored.starts_with(b"{") {
             return Ok(versioned::parse(&stored)?);
         }
@@ -156,6 +159,7 @@ impl Record {
             && self.silent.is_empty()
             && self.differences.is_empty()
             && self.waiting.is_empty()
+            && self.unreadable.is_empty()
             && self.protections == Protections::default()
     }
 

@@ -20,6 +20,9 @@ pub struct Report {
     unverified: BTreeSet<i32>,
     /// Each with its error.
     silent_hosts: BTreeMap<String, String>,
+    /// The objects with damaged XML.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unreadable: Vec<String>,
     waiting: Vec<Waiting>,
     remarks: Vec<String>,
     #[serde(skip)]
@@ -87,6 +90,7 @@ impl Report {
         Self {
             guests,
             remarks: remarks.collect(),
+            unreadable: record.unreadable.names(),
             waiting: Vec::new(),
             unverified: record.unverified,
             silent_hosts: record.silent,
@@ -101,7 +105,10 @@ impl Report {
     }
 
     pub fn is_empty(&self) -> bool {
-        !self.lists_guests() && self.waiting.is_empty() && self.remarks.is_empty()
+        !self.lists_guests()
+            && self.unreadable.is_empty()
+            && self.waiting.is_empty()
+            && self.remarks.is_empty()
     }
 
     pub fn standing(&self, OperationView { object, id, .. }: &OperationView) -> Standing {
@@ -134,6 +141,12 @@ impl Report {
             lines.extend([
                 format!("Host {host} has not been examined: {error}"),
                 "  next step: Repair it, and it is examined by itself. If it is switched off for good, set it offline.".to_owned(),
+            ]);
+        }
+        if !self.unreadable.is_empty() {
+            lines.extend([
+                format!("The database has damaged XML for {}.", self.unreadable.join(", ")),
+                format!("  next step: Repair it as {} says.", step::REPAIR_PAGE),
             ]);
         }
         if !self.lists_guests() {

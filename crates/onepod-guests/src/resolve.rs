@@ -1,6 +1,7 @@
 //! The administrator's decisions that need no restart of oned.
 
 use jiff::Timestamp;
+use one_objects::vm::Recovery;
 use one_xmlrpc::Argument::Int;
 use one_xmlrpc::Client;
 use onepod_os::error::{BoxError, fail};
@@ -9,9 +10,6 @@ use crate::examine::conclude;
 use crate::record::Record;
 use crate::step::Step;
 use crate::{FrontEnd, history};
-
-/// The operation of `one.vm.recover` that calls no driver.
-const DELETE_FROM_DATABASE: i32 = 5;
 
 /// Stops reporting and protecting these guests.
 pub async fn dismiss(ids: &[i32], front_end: FrontEnd<'_>) -> Result<(), BoxError> {
@@ -37,8 +35,7 @@ pub async fn remove(ids: &[i32], oned: &Client, front_end: FrontEnd<'_>) -> Resu
     }
     for id in ids {
         oned.execute("one.vm.unlock", &[Int(*id)]).await?;
-        oned.execute("one.vm.recover", &[Int(*id), Int(DELETE_FROM_DATABASE)])
-            .await?;
+        oned.vm_recover(*id, Recovery::DeleteDb).await?;
         let statements = history::close(*id, Timestamp::now().as_second(), front_end).await?;
         front_end.rows.commit(&statements).await?;
     }

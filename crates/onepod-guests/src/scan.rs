@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use one_objects::datastore;
 use onepod_hosts::shell::Shell;
 use onepod_os::error::BoxError;
 use serde::Serialize;
@@ -13,7 +14,6 @@ use tokio::sync::{Mutex, OnceCell};
 
 use crate::guest::Place;
 use crate::vm::MOVING_DRIVERS;
-use crate::xml::Path as _;
 use crate::{FrontEnd, images};
 
 mod answer;
@@ -25,9 +25,6 @@ pub(crate) use ceph::Listings;
 
 /// Enough for 100,000 folders of guests.
 const MAX_OUTPUT_BYTES: u64 = 2 << 30;
-
-/// `enum DatastoreType`.
-const SYSTEM_DATASTORE: u8 = 1;
 
 pub(crate) struct Question<'a> {
     pub(crate) places: BTreeSet<Place>,
@@ -95,15 +92,19 @@ pub(crate) async fn all(
     let kinds = front_end
         .read("datastore_pool", "TRUE", |datastore| {
             Some((
-                datastore.number::<u8>("TYPE")? == SYSTEM_DATASTORE,
+                datastore.number::<datastore::Type>("TYPE")? == datastore::Type::System,
                 MOVING_DRIVERS.contains(&datastore.string("TM_MAD")),
             ))
         })
         .await?;
     let (mut image_datastores, mut local_datastores) = (Vec::new(), Vec::new());
     for (id, (is_system, is_local)) in kinds {
-        image_datastores.extend((!is_system).then_some(id));
-        local_datastores.extend(is_local.then_some(id));
+        if !is_system {
+            image_datastores.push(id);
+        }
+        if is_local {
+            local_datastores.push(id);
+        }
     }
     let shell = |timeout| Shell::new(front_end.tools, timeout).with_output_limit(MAX_OUTPUT_BYTES);
     let scan = Scan {

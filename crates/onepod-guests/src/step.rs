@@ -2,15 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use onepod_database::ids::VMS;
 use onepod_os::format;
 
 use crate::difference::{Difference, Kind};
 use crate::guest::Place;
 use crate::record::Record;
 
+pub(crate) const REPAIR_PAGE: &str = "docs/troubleshooting.md#an-object-cannot-be-read";
+
 /// In the order in which the steps of several guests must be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Step {
+    RepairXml,
     Remove,
     Adopt,
     /// The database gives an address of the guest to these virtual machines, which differ too.
@@ -37,6 +41,7 @@ impl Step {
             .count()
             > 1;
         match (kind, &guest.place, record.protections.conflicts.get(&guest.id)) {
+            _ if record.unreadable.of(VMS).contains(&guest.id) => Self::RepairXml,
             (Kind::Missing, ..) if may_run_elsewhere => Self::RepairHosts,
             (Kind::Missing, ..) => Self::Remove,
             (.., Some(others)) if others.iter().all(|id| record.difference(*id).is_ok()) => {
@@ -54,6 +59,7 @@ impl Step {
     pub(crate) fn describe(&self, id: i32) -> String {
         let adopt = format!("`onepod recover adopt {id}`");
         match self {
+            Self::RepairXml => format!("Repair its XML as {REPAIR_PAGE} says"),
             Self::Remove => format!(
                 "Register any host that was added after the backup. If the guest was terminated, run `onepod recover remove {id}`"
             ),

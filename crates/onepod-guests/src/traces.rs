@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use one_objects::xml::Document;
 use onepod_os::files::{self, regular};
 use onepod_os::paths::Paths;
 
 use crate::guest::{Guest, Place};
-use crate::xml;
 
 const MAX_DEPLOYMENT_BYTES: u64 = 1 << 20;
 
@@ -61,7 +61,7 @@ pub(crate) fn last_deployment(directory: &Path) -> Option<Guest> {
         MAX_DEPLOYMENT_BYTES,
     )
     .ok()?;
-    Guest::of_domain(xml::parse(&text).ok()?.root_element())
+    Guest::of_domain(Document::parse(&text).ok()?.root())
 }
 
 fn aside(name: &str, paths: &Paths) -> Vec<PathBuf> {

@@ -4,41 +4,17 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::vm::{Action, DUMMY_DRIVER, LcmState, State, last_history};
+use one_objects::xml::{Document, Node};
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
 use crate::guest::{Guest, Nic, Place, interfaces};
 use crate::text::{bounded, parse_mac};
-use crate::xml::{self, Path as _};
 
 pub(crate) mod disk;
 
 use disk::{Disk, Store};
 
-/// The driver of hosts that do not exist.
-pub(crate) const DUMMY: &str = "dummy";
-
-/// `enum VmState`.
-pub(crate) const ACTIVE: u8 = 3;
-const SUSPENDED: u8 = 5;
-pub(crate) const POWEROFF: u8 = 8;
-pub(crate) const UNDEPLOYED: u8 = 9;
-
-/// `enum LcmState`.
-const PROLOG: u8 = 1;
-pub(crate) const RUNNING: u8 = 3;
-const UNKNOWN: u8 = 16;
-const PROLOG_FAILURE: u8 = 39;
-/// The retry of a failed boot changes no disk.
-const BOOT_FAILURES: [u8; 4] = [36, 37, 47, 48];
-
-/// `enum Action`.
-const STOP_ACTION: &str = "9";
-const MONITOR_ACTION: &str = "44";
-/// The virtual machine has lost its disks, and waits for new ones.
-const RECREATE_ACTION: &str = "14";
-
-pub(crate) const HISTORY: &str = "HISTORY_RECORDS/HISTORY";
 pub(crate) const BACKUP_CONFIG: &str = "BACKUPS/BACKUP_CONFIG";
 
 /// The transfer drivers that remove a guest's folder from a host when the guest leaves it.
@@ -79,7 +55,7 @@ pub(crate) struct Vm {
 
 impl Vm {
     pub(crate) fn parse(text: &str) -> Result<Self, BoxError> {
-        Self::read(xml::parse(text)?.root_element())
+        Self::read(Document::parse(text)?.root())
     }
 
     /// Whether this is a later description of the same guest, with other devices.
@@ -95,18 +71,18 @@ impl Vm {
         is_later && (disks(self) != disks(other) || self.guest.nics != other.guest.nics)
     }
 
-    pub(crate) fn read(vm: Node<'_, '_>) -> Result<Self, BoxError> {
+    pub(crate) fn read(vm: Node<'_>) -> Result<Self, BoxError> {
         let of_backups = |name: &str| vm.string(&format!("{BACKUP_CONFIG}/{name}"));
         let is_incremental = of_backups("MODE") == "INCREMENT";
         let disks = Disk::all(vm);
         let guest = guest(vm, &disks).ok_or("it has no ID")?;
-        let is_stopped = guest.place == Place::FrontEnd && of_history(vm, "ACTION") == STOP_ACTION;
+        let is_stopped = guest.place == Place::FrontEnd && last_action(vm) == Some(Action::Stop);
         Ok(Self {
             guest,
-            is_dummy: of_history(vm, "VM_MAD") == DUMMY,
+            is_dummy: of_history(vm, "VM_MAD") == DUMMY_DRIVER,
             operation: operation(vm),
             last_event: last_event(vm),
-            needs_memory: is_stopped || vm.number("STATE") == Some(SUSPENDED),
+            needs_memory: is_stopped || vm.number("STATE") == Some(State::Suspended),
             has_moving_folder: MOVING_DRIVERS.contains(&of_history(vm, "TM_MAD")),
             has_raw_devices: vm
                 .all("TEMPLATE/RAW")
@@ -133,7 +109,7 @@ impl Vm {
 }
 
 /// The number in libvirt's name of a system snapshot.
-pub(crate) fn system_snapshot_id(snapshot: Node<'_, '_>) -> Option<u32> {
+pub(crate) fn system_snapshot_id(snapshot: Node<'_>) -> Option<u32> {
     snapshot
         .string("HYPERVISOR_ID")
         .trim()
@@ -142,38 +118,44 @@ pub(crate) fn system_snapshot_id(snapshot: Node<'_, '_>) -> Option<u32> {
         .ok()
 }
 
-fn of_history<'a>(vm: Node<'a, 'a>, name: &str) -> &'a str {
-    vm.at(HISTORY).map_or("", |history| history.string(name))
+pub(crate) fn of_history<'a>(vm: Node<'a>, name: &str) -> &'a str {
+    last_history(vm).map_or("", |history| history.string(name))
 }
 
-fn last_event(vm: Node<'_, '_>) -> i64 {
+fn last_action(vm: Node<'_>) -> Option<Action> {
+    last_history(vm)?.number("ACTION")
+}
+
+fn last_event(vm: Node<'_>) -> i64 {
     // oned also notices a stopped guest after a restore, and learns nothing about its disks by that.
-    if of_history(vm, "ACTION") == MONITOR_ACTION {
+    if last_action(vm) == Some(Action::Monitor) {
         return 0;
     }
     let times = ["STIME", "PETIME", "RETIME", "EETIME", "ETIME"].map(|name| of_history(vm, name).parse());
     times.into_iter().flatten().max().unwrap_or_default()
 }
 
-fn operation(vm: Node<'_, '_>) -> Option<Operation> {
-    match vm
-        .number("LCM_STATE")
-        .filter(|_| vm.number("STATE") == Some(ACTIVE))?
-    {
-        RUNNING | UNKNOWN => None,
-        state if BOOT_FAILURES.contains(&state) => None,
-        PROLOG | PROLOG_FAILURE => Some(Operation::Prolog),
+fn operation(vm: Node<'_>) -> Option<Operation> {
+    if vm.number("STATE") != Some(State::Active) {
+        return None;
+    }
+    match vm.number::<LcmState>("LCM_STATE")? {
+        state if state.may_be_running() => None,
+        // The retry of a failed boot changes no disk.
+        state if state.is_boot() && state.is_failure() => None,
+        LcmState::Prolog | LcmState::PrologFailure => Some(Operation::Prolog),
         _ => Some(Operation::Other),
     }
 }
 
-fn guest(vm: Node<'_, '_>, disks: &[Disk]) -> Option<Guest> {
+fn guest(vm: Node<'_>, disks: &[Disk]) -> Option<Guest> {
     let id = vm.number("ID")?;
-    let state = vm.number("STATE");
+    let state: Option<State> = vm.number("STATE");
     let place = match (of_history(vm, "HOSTNAME"), state) {
         ("", _) => Place::Nowhere,
-        (host, Some(ACTIVE | SUSPENDED | POWEROFF)) => Place::Host(bounded(host)),
-        _ if of_history(vm, "ACTION") == RECREATE_ACTION => Place::Nowhere,
+        (host, Some(state)) if state.is_on_host() => Place::Host(bounded(host)),
+        // It has lost its disks, and waits for new ones.
+        _ if last_action(vm) == Some(Action::DeleteRecreate) => Place::Nowhere,
         _ => Place::FrontEnd,
     };
     let datastore = of_history(vm, "DS_ID").parse().ok();
@@ -190,7 +172,8 @@ fn guest(vm: Node<'_, '_>, disks: &[Disk]) -> Option<Guest> {
         owner: bounded(vm.string("UNAME")),
         place,
         datastore,
-        is_running: state == Some(ACTIVE) && matches!(vm.number("LCM_STATE"), Some(RUNNING | UNKNOWN)),
+        is_running: state == Some(State::Active)
+            && vm.number("LCM_STATE").is_some_and(LcmState::may_be_running),
         nics: interfaces(vm).into_iter().filter_map(Nic::read).collect(),
         disks: disks.iter().filter_map(location).collect(),
         targets: disks.iter().map(|disk| disk.target.clone()).collect(),

@@ -142,6 +142,7 @@ async fn view(record: &Record, front_end: FrontEnd<'_>) -> Result<GuestsView, Bo
         ids.push(difference.guest.id);
     }
     view.unverified = record.unverified.iter().copied().collect();
+    view.unreadable = record.unreadable.names();
     view.waiting.clone_from(&record.waiting);
     view.silent_hosts = record.silent.len();
     view.remarks = record.remarks.values().flatten().count();

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
-use one_xmlrpc::{Argument, Client, Element};
+use one_objects::host;
 use oned_conf::Document;
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
@@ -89,14 +89,27 @@ impl Driver {
     }
 }
 
+/// What the loop of hosts makes of [`host::State`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HostState {
-    /// No monitoring data yet.
+    /// No monitoring data yet, or a state of a later release.
     Init,
     Monitored,
     Error,
     Disabled,
     Offline,
+}
+
+impl From<host::State> for HostState {
+    fn from(state: host::State) -> Self {
+        match state {
+            host::State::Monitored => Self::Monitored,
+            host::State::Error => Self::Error,
+            host::State::Disabled => Self::Disabled,
+            host::State::Offline => Self::Offline,
+            _ => Self::Init,
+        }
+    }
 }
 
 impl HostState {
@@ -128,15 +141,6 @@ impl Host {
     pub fn is_named(&self, name: &HostName) -> bool {
         self.name.eq_ignore_ascii_case(&name.0)
     }
-}
-
-/// The document of one object.
-async fn info(client: &Client, method: &'static str, id: i32) -> Result<Element, one_xmlrpc::Error> {
-    let mut root = Element::default();
-    client
-        .elements(method, &[Argument::Int(id)], |child| root.children.push(child))
-        .await?;
-    Ok(root)
 }
 
 fn configuration(path: &Path) -> Result<Document, BoxError> {

@@ -1,13 +1,12 @@
 //! The guests whose context has another address for OneGate than this front-end. oned stores it when it creates a virtual machine.
 
+use one_objects::{MERGE, xml};
 use one_xmlrpc::{Argument, Client};
 use onepod_database::rows::{LIVE_VMS, Rows};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use onepod_settings::vendor::keys;
-
-const APPEND: i32 = 1;
 
 /// What new guests get.
 pub fn endpoint(paths: &Paths) -> Result<Option<String>, BoxError> {
@@ -41,15 +40,11 @@ pub async fn update(vm: i32, endpoint: &str, client: &Client) -> Result<(), one_
     client
         .execute(
             "one.vm.updateconf",
-            &[
-                Argument::Int(vm),
-                Argument::Text(&template),
-                Argument::Int(APPEND),
-            ],
+            &[Argument::Int(vm), Argument::Text(&template), Argument::Int(MERGE)],
         )
         .await
 }
 
 fn element(endpoint: &str) -> String {
-    format!("<ONEGATE_ENDPOINT><![CDATA[{endpoint}]]></ONEGATE_ENDPOINT>")
+    xml::attribute("ONEGATE_ENDPOINT", endpoint)
 }

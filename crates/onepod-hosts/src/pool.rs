@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use one_objects::host;
+use one_objects::vm::DUMMY_DRIVER;
 use one_xmlrpc::{Client, Object, Pool, fields};
 
 use crate::check::names::Check;
 use crate::{Host, HostState};
-
-/// The driver of hosts that do not exist.
-const DUMMY: &str = "dummy";
 
 /// By their ids.
 pub(crate) type Members = BTreeMap<i32, Member>;
@@ -49,13 +48,7 @@ fields! {
     }
 }
 
-const HOSTS: Pool = Pool {
-    method: "one.hostpool.info",
-    state: None,
-    has_pages: false,
-    element: "HOST",
-    wanted: field::PATHS,
-};
+const HOSTS: Pool = Pool::hosts(field::PATHS);
 
 pub async fn registered(client: &Client) -> Result<Vec<Host>, one_xmlrpc::Error> {
     let mut hosts = Vec::new();
@@ -77,15 +70,14 @@ pub(crate) async fn members(client: &Client) -> Result<Members, one_xmlrpc::Erro
 
 /// Only the state of one host, which costs oned far less than its pool. A monitored host may have no data yet.
 pub(crate) async fn state(client: &Client, id: i32) -> Result<HostState, one_xmlrpc::Error> {
-    Ok(state_of(
-        crate::info(client, "one.host.info", id).await?.text_at("STATE"),
-    ))
+    let state = client.host_document(id).await?.number("STATE");
+    Ok(state.unwrap_or(host::State::Init).into())
 }
 
 impl Member {
     /// Whether it is a machine that no operator has set offline.
     pub(crate) fn is_managed(&self) -> bool {
-        self.host.driver_name != DUMMY && self.host.state != HostState::Offline
+        self.host.driver_name != DUMMY_DRIVER && self.host.state != HostState::Offline
     }
 
     /// A restart of its agent resets its capacity.
@@ -120,7 +112,7 @@ fn host(object: &Object) -> Option<Host> {
         id: object.parse(field::ID)?,
         name: object.get(field::NAME)?.to_owned(),
         // The state can change before the first data arrive.
-        state: match state_of(object.get(field::STATE)?) {
+        state: match object.parse::<host::State>(field::STATE)?.into() {
             HostState::Monitored if cpus == 0 => HostState::Init,
             state => state,
         },
@@ -129,17 +121,6 @@ fn host(object: &Object) -> Option<Host> {
         cpus,
         memory_kib: object.parse(field::TOTAL_MEM).unwrap_or(0),
     })
-}
-
-/// `enum HostState` in `include/Host.h`, 7.0.2 to 7.4.0.
-pub(crate) fn state_of(number: &str) -> HostState {
-    match number {
-        "2" => HostState::Monitored,
-        "3" => HostState::Error,
-        "4" => HostState::Disabled,
-        "8" => HostState::Offline,
-        _ => HostState::Init,
-    }
 }
 
 #[cfg(test)]

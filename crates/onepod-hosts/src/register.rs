@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Client, HostStatus, Pool, fields};
+use one_objects::host;
+use one_xmlrpc::{Client, Pool, fields};
 use onepod_os::paths::Paths;
 use tokio::time::{sleep, timeout};
 
@@ -54,8 +55,8 @@ pub async fn cluster(client: &Client, name: &str) -> Result<i32, RegisterError> 
 
 /// Makes monitord try a host now instead of minutes later, in the same way as `onehost forceupdate`.
 pub async fn restart_monitoring(client: &Client, id: i32) -> Result<(), RegisterError> {
-    client.host_status(id, HostStatus::Offline).await?;
-    Ok(client.host_status(id, HostStatus::Enabled).await?)
+    client.host_status(id, host::Status::Offline).await?;
+    Ok(client.host_status(id, host::Status::Enabled).await?)
 }
 
 pub async fn wait_until_monitored(

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Client, HostStatus};
+use one_objects::host;
+use one_xmlrpc::Client;
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -123,7 +124,7 @@ pub(crate) async fn restart_agent(id: i32, client: &Client, paths: &Paths) -> Re
         _ => id.to_string(),
     };
     files::write(&paths.restarted_host(), note.as_bytes(), 0o600)?;
-    client.host_status(id, HostStatus::Offline).await?;
+    client.host_status(id, host::Status::Offline).await?;
     client.host_status(id, parse_note(&note).1).await?;
     Ok(files::remove(&paths.restarted_host())?)
 }
@@ -147,9 +148,9 @@ pub(crate) async fn finish_restart(client: &Client, paths: &Paths) -> Result<(),
     Ok(files::remove(&file)?)
 }
 
-fn parse_note(note: &str) -> (Option<i32>, HostStatus) {
+fn parse_note(note: &str) -> (Option<i32>, host::Status) {
     match note.strip_suffix(DISABLED) {
-        Some(id) => (id.parse().ok(), HostStatus::Disabled),
-        None => (note.parse().ok(), HostStatus::Enabled),
+        Some(id) => (id.parse().ok(), host::Status::Disabled),
+        None => (note.parse().ok(), host::Status::Enabled),
     }
 }

@@ -1,27 +1,7 @@
-//! OpenNebula's access control rules (ACLs), in the bits of `acl.rb` of 7.4.0.
+//! OpenNebula's access control rules (ACLs).
 
-/// Each resource with its bit.
-const RESOURCES: &[(&str, i64)] = &[
-    ("VM", 1 << 36),
-    ("HOST", 1 << 37),
-    ("NET", 1 << 38),
-    ("IMAGE", 1 << 39),
-    ("USER", 1 << 40),
-    ("TEMPLATE", 1 << 41),
-    ("GROUP", 1 << 42),
-    ("DATASTORE", 1 << 44),
-    ("CLUSTER", 1 << 45),
-    ("DOCUMENT", 1 << 46),
-    ("ZONE", 1 << 47),
-    ("SECGROUP", 1 << 48),
-    ("VDC", 1 << 49),
-    ("VROUTER", 1 << 50),
-    ("MARKETPLACE", 1 << 51),
-    ("MARKETPLACEAPP", 1 << 52),
-    ("VMGROUP", 1 << 53),
-    ("VNTEMPLATE", 1 << 54),
-    ("BACKUPJOB", 1 << 56),
-];
+use one_objects::acl::RESOURCES;
+pub(crate) use one_objects::acl::{CLUSTER, CREATE, EVERY_OBJECT, GROUP, ONE_OBJECT, SCOPE, USE};
 
 /// What `onegroup create` lets the members create.
 pub(crate) const DEFAULT_RESOURCES: &[&str] = &[
@@ -34,15 +14,6 @@ pub(crate) const DEFAULT_RESOURCES: &[&str] = &[
     "VMGROUP",
     "BACKUPJOB",
 ];
-
-pub(crate) const ONE_OBJECT: i64 = 1 << 32;
-pub(crate) const GROUP: i64 = 1 << 33;
-pub(crate) const EVERY_OBJECT: i64 = 1 << 34;
-pub(crate) const CLUSTER: i64 = 1 << 35;
-/// The bits of a resource that say which objects it means.
-pub(crate) const SCOPE: i64 = (1 << 36) - 1;
-pub(crate) const USE: i64 = 1;
-pub(crate) const CREATE: i64 = 8;
 
 /// Rules sort by their user and then by their resource, so those of one group are a range of a map.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

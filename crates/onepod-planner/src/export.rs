@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use one_objects::user::ONEADMIN;
+use one_objects::{datastore, host, image};
+
 use crate::attributes::{self, Item, Vector, get};
-use crate::plan::warnings::HOST_OFF;
 use crate::secrets::looks_secret;
-use crate::state::{ONEADMIN, Object};
+use crate::state::Object;
 use crate::{Declaration, Kind, Problem, State, access, acl, ids, quotas, ranges};
 
 /// What the vendor's probes and monitord write into the template of a host, beside names that begin with `KVM_` or `TOTAL`.
@@ -111,11 +113,17 @@ fn obstacle(kind: Kind, object: &Object) -> Option<&'static str> {
 
 /// What keeps an object from being used, which a declaration cannot say.
 fn restriction(kind: Kind, object: &Object) -> Option<&'static str> {
-    match (kind, object.state) {
-        _ if !object.field("LOCK/LOCKED").is_empty() => Some("that it is locked"),
-        (Kind::Host, state) if HOST_OFF.contains(&state) => Some("that it is disabled or offline"),
-        (Kind::Datastore, 1) | (Kind::Image, 3) => Some("that it is disabled"),
-        _ => (object.field("ENABLED") == "0").then_some("that it is disabled"),
+    let is_disabled = match kind {
+        Kind::Datastore => datastore::State::from(object.state) == datastore::State::Disabled,
+        Kind::Image => image::State::from(object.state) == image::State::Disabled,
+        _ => object.field("ENABLED") == "0",
+    };
+    if !object.field("LOCK/LOCKED").is_empty() {
+        Some("that it is locked")
+    } else if kind == Kind::Host && host::State::from(object.state).is_out_of_service() {
+        Some("that it is disabled or offline")
+    } else {
+        is_disabled.then_some("that it is disabled")
     }
 }
 

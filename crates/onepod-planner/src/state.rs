@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use one_objects::user::ONEADMIN;
+use one_objects::{image, marketplace_app};
 use one_xmlrpc::Element;
 use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE};
 
@@ -10,21 +12,6 @@ use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
 use crate::declared::Declared;
 use crate::secrets::Secrets;
 use crate::{Kind, quotas};
-
-/// The user who applies, and who owns what has no `owner`.
-pub(crate) const ONEADMIN: i32 = 0;
-
-/// In the order of `enum ImageType` (`include/Image.h`).
-pub(crate) const IMAGE_TYPES: [&str; 8] = [
-    "OS",
-    "CDROM",
-    "DATABLOCK",
-    "KERNEL",
-    "RAMDISK",
-    "CONTEXT",
-    "BACKUP",
-    "FILESYSTEM",
-];
 
 /// A vector of a VM template that names an object of `kind`.
 pub(crate) struct Device {
@@ -92,6 +79,7 @@ pub(crate) struct Object {
     pub(crate) name: String,
     /// With those that oned moves out of the template, such as an image's `PATH`.
     pub(crate) attributes: Attributes,
+    /// The number in `STATE`, whose meaning depends on the kind.
     pub(crate) state: i32,
     pub(crate) owner: Option<i32>,
     pub(crate) group: Option<i32>,
@@ -184,13 +172,14 @@ impl State {
                 };
                 self.acls.insert(rule, id);
             }
-            // 1 is an image (`include/MarketPlaceApp.h`).
-            (_, "MARKETPLACEAPP") if element.text_at("TYPE") == "1" => self.apps.push(App {
-                id,
-                name: text("NAME"),
-                marketplace: text("MARKETPLACE"),
-                template: text("APPTEMPLATE64"),
-            }),
+            (_, "MARKETPLACEAPP") if element.number("TYPE") == Some(marketplace_app::Type::Image) => {
+                self.apps.push(App {
+                    id,
+                    name: text("NAME"),
+                    marketplace: text("MARKETPLACE"),
+                    template: text("APPTEMPLATE64"),
+                });
+            }
             _ => {}
         }
     }
@@ -425,8 +414,8 @@ fn attributes_of(kind: Kind, element: &Element) -> Attributes {
             attributes.set("AUTOMATIC_OUTER_VLAN_ID", switch("OUTER_VLAN_ID_AUTOMATIC"));
         }
         Kind::Image => {
-            let index = element.text_at("TYPE").parse().unwrap_or(usize::MAX);
-            attributes.set("TYPE", IMAGE_TYPES.get(index).unwrap_or(&""));
+            let name = element.number("TYPE").and_then(image::Type::name);
+            attributes.set("TYPE", name.unwrap_or_default());
             attributes.set("PERSISTENT", switch("PERSISTENT"));
             for name in ["PATH", "SOURCE", "SIZE", "FORMAT", "FS"] {
                 attributes.set(name, element.text_at(name));

@@ -29,6 +29,8 @@ pub struct GuestsView {
     pub remarks: usize,
     /// The pools whose new ids are too long for the network drivers.
     pub long_ids: Vec<String>,
+    /// The objects whose XML in the database is damaged, such as `VM 7`.
+    pub unreadable: Vec<String>,
 }
 
 impl StatusBoard {

@@ -30,6 +30,9 @@ pub struct InventoryView {
     pub read_at: Option<Timestamp>,
     /// `None` before the first reading, and after one that has failed.
     pub counts: Option<Inventory>,
+    /// The object at whose damaged XML the last reading has failed, such as `VM 7`.
+    #[serde(default)]
+    pub unreadable: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -126,12 +129,22 @@ impl StatusBoard {
 
     /// Ends a reading that took `duration`. A failed reading has no counts.
     pub fn set_inventory(&self, counts: Option<Inventory>, duration: Duration) {
+        self.end_reading(counts, None, duration);
+    }
+
+    /// Ends a reading that has failed at this object.
+    pub fn set_unreadable_object(&self, object: String, duration: Duration) {
+        self.end_reading(None, Some(object), duration);
+    }
+
+    fn end_reading(&self, counts: Option<Inventory>, unreadable: Option<String>, duration: Duration) {
         let mut shared = self.lock();
         shared.next_inventory = Instant::now() + (duration * PAUSE_FACTOR).clamp(MIN_PAUSE, MAX_PAUSE);
         shared.inventory = InventoryView {
             is_reading: false,
             read_at: Some(Timestamp::now()),
             counts,
+            unreadable,
         };
     }
 }

@@ -3,8 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-#[derive(Default)]
 pub(super) struct Ages<K, V>(BTreeMap<K, (V, Instant)>);
+
+impl<K, V> Default for Ages<K, V> {
+    fn default() -> Self {
+        Self(BTreeMap::new())
+    }
+}
 
 impl<K: Ord + Copy, V: PartialEq + Copy> Ages<K, V> {
     /// Returns the age of each value, and forgets the keys that are gone.

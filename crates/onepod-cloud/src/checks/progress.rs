@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use one_objects::vm::LcmState;
 use oned_conf::Document;
 use onepod_status::checks::ProgressView;
 
 use super::ages::Ages;
-use crate::operations::lcm_states;
 
 const TRANSFER_DRIVER: &str = "/one_tm";
 const HYPERVISOR_DRIVER: &str = "/one_vmm";
@@ -24,13 +24,13 @@ const SHORT_OPERATION_TIME: Duration = Duration::from_mins(15);
 const COPY_TIME: Duration = Duration::from_hours(6);
 
 /// The `LCM_STATE` of a pending machine.
-const PENDING: usize = 0;
+const PENDING: LcmState = LcmState::LcmInit;
 
 #[derive(Clone, Default)]
 pub(super) struct Sample {
     /// The process id.
     pub(super) oned: u32,
-    pub(super) vms: BTreeMap<i32, usize>,
+    pub(super) vms: BTreeMap<i32, LcmState>,
     pub(super) hosts: BTreeMap<i32, i64>,
     pub(super) max_monitoring_age: Option<Duration>,
     pub(super) zombies: BTreeMap<i32, i64>,
@@ -42,7 +42,7 @@ pub(super) struct Sample {
 #[derive(Default)]
 pub(super) struct Tracker {
     oned: u32,
-    vms: Ages<i32, usize>,
+    vms: Ages<i32, LcmState>,
     hosts: Ages<i32, i64>,
     drivers: Ages<&'static str, Duration>,
     zombies: Ages<i32, i64>,
@@ -75,14 +75,14 @@ impl Tracker {
         {
             if *state == PENDING {
                 pending.insert(id, age);
-            } else if let Some(name) = lcm_states::name(*state).filter(|name| is_operation(name)) {
+            } else if is_known_operation(*state) {
                 view.longest_busy_seconds = view.longest_busy_seconds.max(age.as_secs());
-                if age >= STALL_TIME && driver_of(name).is_some_and(is_idle) {
+                if age >= STALL_TIME && driver_of(*state).is_some_and(is_idle) {
                     view.stalled.push(id);
-                } else if age >= time_limit(name) {
+                } else if age >= time_limit(*state) {
                     view.overdue.push(id);
                 } else {
-                    is_deploying |= name.starts_with("PROLOG") || name.starts_with("BOOT");
+                    is_deploying |= state.is_prolog() || state.is_boot();
                 }
             }
         }
@@ -99,14 +99,7 @@ impl Tracker {
             &self.hosts.observe(sample.hosts, now),
         );
         // A guest that migrates is on two hosts.
-        let is_busy = |id: &i32| {
-            sample
-                .vms
-                .get(id)
-                .filter(|state| **state != PENDING)
-                .and_then(|state| lcm_states::name(*state))
-                .is_some_and(is_operation)
-        };
+        let is_busy = |id: &i32| sample.vms.get(id).copied().is_some_and(is_known_operation);
         let zombies = sample
             .zombies
             .into_iter()
@@ -148,37 +141,39 @@ fn older_than(limit: Duration, ages: &BTreeMap<i32, Duration>) -> Vec<i32> {
         .collect()
 }
 
-fn is_operation(state: &str) -> bool {
-    state != "UNKNOWN" && !state.ends_with("_FAILURE")
+/// Nothing is known about the time that a state of a later release takes.
+fn is_known_operation(state: LcmState) -> bool {
+    state.is_operation() && state.name().is_some()
 }
 
 /// `None` for a state in which either driver may work.
-fn driver_of(state: &str) -> Option<&'static str> {
-    match state.split('_').next()? {
-        "PROLOG" | "EPILOG" => Some(TRANSFER_DRIVER),
-        "BOOT" | "SHUTDOWN" | "SAVE" | "MIGRATE" => Some(HYPERVISOR_DRIVER),
-        _ => None,
+fn driver_of(state: LcmState) -> Option<&'static str> {
+    if state.is_prolog() || state.is_epilog() {
+        Some(TRANSFER_DRIVER)
+    } else if state.is_boot() || state.is_shutdown() || state.saves_memory() || state == LcmState::Migrate {
+        Some(HYPERVISOR_DRIVER)
+    } else {
+        None
     }
 }
 
-fn time_limit(state: &str) -> Duration {
-    let reads_memory = ["BOOT_SUSPENDED", "BOOT_STOPPED"].contains(&state);
-    let is_short = ["BOOT", "SHUTDOWN", "CLEANUP", "HOTPLUG_NIC"]
-        .iter()
-        .any(|word| state.starts_with(word));
-    if is_short && !reads_memory {
-        SHORT_OPERATION_TIME
-    } else {
-        COPY_TIME
-    }
+fn time_limit(state: LcmState) -> Duration {
+    use LcmState::{CleanupDelete, CleanupResubmit, HotplugNic, HotplugNicPoweroff};
+    let is_short = (state.is_boot() && !state.loads_memory())
+        || state.is_shutdown()
+        || matches!(
+            state,
+            CleanupDelete | CleanupResubmit | HotplugNic | HotplugNicPoweroff
+        );
+    if is_short { SHORT_OPERATION_TIME } else { COPY_TIME }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const PROLOG: usize = 1;
-    const BOOT: usize = 2;
+    const PROLOG: LcmState = LcmState::Prolog;
+    const BOOT: LcmState = LcmState::Boot;
 
     /// The view after one sample in each minute.
     fn after(minutes: u32, fill: impl Fn(&mut Sample, u32)) -> ProgressView {
@@ -209,7 +204,7 @@ mod tests {
             assert_eq!(
                 (view.stalled.len(), view.overdue.len()),
                 (stalled, overdue),
-                "{state} for {minutes} minutes"
+                "{state:?} for {minutes} minutes"
             );
             assert_eq!(view.longest_busy_seconds, u64::from(minutes) * 60);
         }
@@ -233,7 +228,7 @@ mod tests {
 
     #[test]
     fn a_zombie_outlasts_the_probes_memory_and_any_operation() {
-        const MIGRATE: usize = 4;
+        const MIGRATE: LcmState = LcmState::Migrate;
         for (minutes, expected) in [(5, &[][..]), (6, &[7])] {
             let view = after(minutes, |sample, minute| {
                 sample.vms.insert(6, MIGRATE);

@@ -39,9 +39,7 @@ async fn members(client: &Client) -> Result<Vec<Member>, Error> {
         })
     };
     let mut all = Vec::new();
-    client
-        .elements("one.zonepool.info", &[], |zone| all.extend(member(zone)))
-        .await?;
+    client.each_zone(|zone| all.extend(member(zone))).await?;
     Ok(all)
 }
 
@@ -110,10 +108,9 @@ pub(super) async fn wait_for_grants(slave: &Client) -> Result<(), DeclaredError>
 /// The VDCs and the ACLs, in a form that can be compared.
 async fn grants(client: &Client) -> Result<BTreeSet<String>, Error> {
     let mut all = BTreeSet::new();
-    for method in [Kind::Vdc.methods().pool, "one.acl.info"] {
-        client
-            .elements(method, &[], |object| all.extend([format!("{object:?}")]))
-            .await?;
-    }
+    client.each_vdc(|vdc| all.extend([format!("{vdc:?}")])).await?;
+    client
+        .each_acl_rule(|rule| all.extend([format!("{rule:?}")]))
+        .await?;
     Ok(all)
 }

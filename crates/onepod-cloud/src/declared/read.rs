@@ -64,9 +64,8 @@ pub(super) async fn state(
 async fn pools(client: &Client, zone: &Zone) -> Result<State, Error> {
     let mut state = State::default();
     state.zone = zone.id;
-    for method in ["one.system.config", "one.acl.info"] {
-        client.elements(method, &[], |child| state.add(&child)).await?;
-    }
+    client.each_setting(|setting| state.add(&setting)).await?;
+    client.each_acl_rule(|rule| state.add(&rule)).await?;
     for kind in Kind::IN_ORDER {
         let filter = if kind.is_named_by_owner() { &ALL[..] } else { &[] };
         client

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use one_objects::image::Type;
 use one_xmlrpc::{Object, Pool, fields};
 
 use super::pools::PoolMetrics;
@@ -80,9 +81,6 @@ impl Backups {
     }
 }
 
-/// The type of images that are backups (`enum ImageType`, `include/Image.h`).
-const BACKUP: i64 = 6;
-
 fields! {
     mod image {
         ID = "ID",
@@ -95,16 +93,10 @@ fields! {
 
 /// Images have the successful backups.
 impl PoolMetrics for Backups {
-    const POOL: Pool = Pool {
-        method: "one.imagepool.info",
-        state: None,
-        has_pages: true,
-        element: "IMAGE",
-        wanted: image::PATHS,
-    };
+    const POOL: Pool = Pool::images(image::PATHS);
 
     fn add(&mut self, image: &Object) {
-        if image.parse(image::TYPE) == Some(BACKUP)
+        if image.parse(image::TYPE) == Some(Type::Backup)
             && let Some(machine) = image.get(image::VM_ID).and_then(|id| self.machines.get_mut(id))
         {
             let times = image
@@ -128,13 +120,7 @@ fields! {
 }
 
 impl PoolMetrics for Jobs {
-    const POOL: Pool = Pool {
-        method: "one.backupjobpool.info",
-        state: None,
-        has_pages: true,
-        element: "BACKUPJOB",
-        wanted: job::PATHS,
-    };
+    const POOL: Pool = Pool::backup_jobs(job::PATHS);
 
     fn add(&mut self, job: &Object) {
         let time = job.parse(job::LAST_BACKUP_TIME);

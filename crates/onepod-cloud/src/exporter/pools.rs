@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::datastore::Type;
 use one_xmlrpc::{Object, Pool, fields};
 
 use super::text::{Gauge, KIB, MIB, Sample, Table, quoted};
@@ -86,13 +87,7 @@ fields! {
 }
 
 impl PoolMetrics for Hosts {
-    const POOL: Pool = Pool {
-        method: "one.hostpool.info",
-        state: None,
-        has_pages: false,
-        element: "HOST",
-        wanted: host::PATHS,
-    };
+    const POOL: Pool = Pool::hosts(host::PATHS);
 
     fn add(&mut self, host: &Object) {
         let labels = format!("one_host_id=\"{}\"", host.get(host::ID).unwrap_or_default());
@@ -113,11 +108,6 @@ pub(crate) struct Datastores {
     table: Table,
     has_backups: bool,
 }
-
-/// By their numbers (`Datastore::DATASTORE_TYPES` in `datastore.rb`, 7.4.0).
-const DATASTORE_TYPES: [&str; 4] = ["IMAGE", "SYSTEM", "FILE", BACKUP];
-
-const BACKUP: &str = "BACKUP";
 
 impl Default for Datastores {
     fn default() -> Self {
@@ -172,24 +162,15 @@ fields! {
 }
 
 impl PoolMetrics for Datastores {
-    const POOL: Pool = Pool {
-        method: "one.datastorepool.info",
-        state: None,
-        has_pages: false,
-        element: "DATASTORE",
-        wanted: datastore::PATHS,
-    };
+    const POOL: Pool = Pool::datastores(datastore::PATHS);
 
     fn add(&mut self, datastore: &Object) {
-        let kind = datastore
-            .parse::<usize>(datastore::TYPE)
-            .and_then(|number| DATASTORE_TYPES.get(number))
-            .unwrap_or(&"UNKNOWN");
-        self.has_backups |= *kind == BACKUP;
+        let kind = datastore.parse(datastore::TYPE);
+        self.has_backups |= kind == Some(Type::Backup);
         let labels = format!(
             "one_datastore_id=\"{}\",one_datastore_type=\"{}\",one_datastore_name=\"{}\"",
             datastore.get(datastore::ID).unwrap_or_default(),
-            kind,
+            kind.and_then(Type::name).unwrap_or("UNKNOWN"),
             quoted(datastore.get(datastore::NAME).unwrap_or_default())
         );
         self.table.add(&labels, datastore);
@@ -251,13 +232,7 @@ fields! {
 }
 
 impl PoolMetrics for Networks {
-    const POOL: Pool = Pool {
-        method: "one.vnpool.info",
-        state: None,
-        has_pages: true,
-        element: "VNET",
-        wanted: network::PATHS,
-    };
+    const POOL: Pool = Pool::networks(network::PATHS);
 
     fn add(&mut self, network: &Object) {
         let mut ranges: Vec<Range<'_>> = Vec::new();

@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Client, Endpoint, Error, Object, Pool, RaftState, fields};
+use one_objects::raft::State;
+use one_xmlrpc::{Client, Endpoint, Error, Object, Pool, fields};
 
 use super::text::{Gauge, count};
 
@@ -17,13 +18,7 @@ fields! {
     }
 }
 
-const ZONES: Pool = Pool {
-    method: "one.zonepool.info",
-    state: None,
-    has_pages: false,
-    element: "ZONE",
-    wanted: zone::PATHS,
-};
+const ZONES: Pool = Pool::zones(zone::PATHS);
 
 /// The metrics; none for a server that is alone.
 pub(super) async fn metrics(client: &Client, hostname: &str) -> Result<Vec<Gauge>, Error> {
@@ -43,9 +38,9 @@ pub(super) async fn metrics(client: &Client, hostname: &str) -> Result<Vec<Gauge
             Ok(server) => client.at(server).with_timeout(TIMEOUT).raft_state().await.ok(),
             Err(_) => None,
         };
-        failed += usize::from(!matches!(state, Some(RaftState::Follower | RaftState::Leader)));
+        failed += usize::from(!matches!(state, Some(State::Follower | State::Leader)));
     }
-    let is_leader = client.raft_state().await? == RaftState::Leader;
+    let is_leader = client.raft_state().await? == State::Leader;
     let labels = format!("one_server_fqdn=\"{hostname}\"");
     let gauge = |name, help, value| Gauge::single(name, help, &labels, count(value));
     Ok(vec![

@@ -116,14 +116,7 @@ fields! {
 }
 
 impl PoolMetrics for VirtualMachines<'_> {
-    const POOL: Pool = Pool {
-        method: "one.vmpool.info",
-        // Any but DONE.
-        state: Some(-1),
-        has_pages: true,
-        element: "VM",
-        wanted: vm::PATHS,
-    };
+    const POOL: Pool = Pool::vms(vm::PATHS);
 
     fn add(&mut self, vm: &Object) {
         let id = vm.get(vm::ID).unwrap_or_default();

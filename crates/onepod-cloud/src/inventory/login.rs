@@ -11,6 +11,7 @@ use aes::cipher::{BlockEncryptMut as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
+use one_objects::user::SERVERADMIN;
 use one_xmlrpc::{Client, Credentials, Error, UserRef};
 use onepod_os::error::BoxError;
 use onepod_os::format::hexadecimal;
@@ -20,7 +21,6 @@ use onepod_settings::auth::{self, Login};
 use onepod_status::inventory::ServiceLogin;
 use sha2::{Digest as _, Sha256};
 
-const SERVERADMIN: i32 = 1;
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// oned remembers a token that it has accepted, so its driver starts a program only once in this many seconds.

@@ -1,13 +1,9 @@
 //! The services of OneFlow that have failed. `image/oneflow/guard_services.rb` also fails a step that the service's owner may not take.
 
+use one_objects::service::State;
 use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-
-use crate::flows;
-
-/// The states of `Service::STATE` that begin with `FAILED_`.
-const FAILED_STATES: [u32; 5] = [6, 7, 9, 13, 14];
 
 fields! {
     mod service {
@@ -16,14 +12,11 @@ fields! {
     }
 }
 
-const SERVICES: Pool = Pool {
-    wanted: service::PATHS,
-    ..flows::SERVICES
-};
+const SERVICES: Pool = Pool::services(service::PATHS);
 
 #[derive(Deserialize)]
 struct Body {
-    state: u32,
+    state: i32,
     /// A step that waits after a restore is stored as a failed one, and the status names it as an order.
     onepod_waiting: Option<IgnoredAny>,
 }
@@ -43,7 +36,7 @@ pub(super) async fn failed(client: &Client) -> Result<Vec<i32>, Error> {
 
 fn has_failed(body: &str) -> bool {
     serde_json::from_str::<Body>(body)
-        .is_ok_and(|body| FAILED_STATES.contains(&body.state) && body.onepod_waiting.is_none())
+        .is_ok_and(|body| State::from(body.state).is_failure() && body.onepod_waiting.is_none())
 }
 
 #[test]

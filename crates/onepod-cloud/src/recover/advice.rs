@@ -6,6 +6,9 @@
 //! - The driver `ssh` deletes the target before it moves disks (`remotes/tm/ssh/mv`). If they had arrived, `--retry` deletes the only copy.
 //! - `--retry` of a shutdown cuts the power, unless the virtual machine was to be terminated.
 
+use const_format::formatcp;
+use one_objects::vm::{self, LcmState};
+use one_objects::{image, service};
 use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
@@ -43,9 +46,21 @@ const FAILURE: &str = "onevm recover --failure ID";
 const RETRY: &str = "onevm recover --retry ID";
 const SUCCESS: &str = "onevm recover --success ID";
 
+const GIVE_UP: Choices = &[(FAILURE, "gives the operation up. Then repeat it")];
+
 fn vm(state: &str) -> Choices {
+    if vm::State::named(state) == Some(vm::State::Cloning) {
+        return &[(
+            "onevm recover --delete ID",
+            "deletes it, because it waits for an image that will never be complete. Then delete the image",
+        )];
+    }
+    LcmState::named(state).map_or(GIVE_UP, active_vm)
+}
+
+fn active_vm(state: LcmState) -> Choices {
     match state {
-        "UNKNOWN" => &[
+        LcmState::Unknown => &[
             (
                 "onevm resched ID",
                 "if HOST is powered off, and the system datastore is shared: starts it on another host",
@@ -55,65 +70,68 @@ fn vm(state: &str) -> Choices {
                 "if HOST is powered off, and the system datastore is not shared: starts it with new disks. Loses what it has written there",
             ),
         ],
-        "PROLOG" | "PROLOG_MIGRATE_UNKNOWN" => &[(RETRY, "copies its disks again, and starts it")],
-        "PROLOG_MIGRATE"
-        | "PROLOG_MIGRATE_POWEROFF"
-        | "PROLOG_MIGRATE_SUSPEND"
-        | "PROLOG_RESUME"
-        | "PROLOG_UNDEPLOY"
-        | "EPILOG_STOP"
-        | "EPILOG_UNDEPLOY" => &[
+        LcmState::Prolog | LcmState::PrologMigrateUnknown => {
+            &[(RETRY, "copies its disks again, and starts it")]
+        }
+        LcmState::PrologMigrate
+        | LcmState::PrologMigratePoweroff
+        | LcmState::PrologMigrateSuspend
+        | LcmState::PrologResume
+        | LcmState::PrologUndeploy
+        | LcmState::EpilogStop
+        | LcmState::EpilogUndeploy => &[
             (SUCCESS, "if all its disks have arrived: continues with them"),
             (
                 RETRY,
                 "if they are still at the old place: moves them again. Deletes what has arrived",
             ),
         ],
-        "BOOT" | "BOOT_UNKNOWN" | "BOOT_POWEROFF" | "BOOT_SUSPENDED" | "BOOT_STOPPED" | "BOOT_UNDEPLOY"
-        | "BOOT_MIGRATE" => &[(
+        LcmState::Boot
+        | LcmState::BootUnknown
+        | LcmState::BootPoweroff
+        | LcmState::BootSuspended
+        | LcmState::BootStopped
+        | LcmState::BootUndeploy
+        | LcmState::BootMigrate => &[(
             RETRY,
             "starts it on HOST. If it runs there, OpenNebula notices that by itself",
         )],
-        "MIGRATE" => &[
+        LcmState::Migrate => &[
             (SUCCESS, "if it runs on HOST: the migration is complete"),
             (FAILURE, "if it still runs on the host before: it stays there"),
         ],
-        "SAVE_STOP" | "SAVE_SUSPEND" | "SAVE_MIGRATE" => &[
+        LcmState::SaveStop | LcmState::SaveSuspend | LcmState::SaveMigrate => &[
             (SUCCESS, "if its memory is saved: continues"),
             (RETRY, "if it still runs: saves its memory again"),
         ],
-        "SHUTDOWN" | "SHUTDOWN_POWEROFF" | "SHUTDOWN_UNDEPLOY" => &[(
+        LcmState::Shutdown | LcmState::ShutdownPoweroff | LcmState::ShutdownUndeploy => &[(
             FAILURE,
             "if it still runs: shows it as running. Then shut it down again; --retry can cut its power",
         )],
-        "EPILOG" => &[(RETRY, "saves its persistent disks again, and deletes it")],
-        "HOTPLUG" => &[
+        LcmState::Epilog => &[(RETRY, "saves its persistent disks again, and deletes it")],
+        LcmState::Hotplug => &[
             (SUCCESS, "if the hypervisor shows the disk in it: the disk stays"),
             (FAILURE, "if not: removes the disk from it"),
         ],
-        "HOTPLUG_NIC" => &[
+        LcmState::HotplugNic => &[
             (
                 SUCCESS,
                 "if the hypervisor shows the network card in it: the card stays",
             ),
             (FAILURE, "if not: removes the card from it"),
         ],
-        "CLEANUP_RESUBMIT" | "CLEANUP_DELETE" => &[(
+        LcmState::CleanupResubmit | LcmState::CleanupDelete => &[(
             SUCCESS,
             "continues. Files and a machine may be left on its last host",
         )],
-        "CLONING" => &[(
-            "onevm recover --delete ID",
-            "deletes it, because it waits for an image that will never be complete. Then delete the image",
-        )],
-        _ => &[(FAILURE, "gives the operation up. Then repeat it")],
+        _ => GIVE_UP,
     }
 }
 
 fn image(state: &str, is_complete: bool) -> Choices {
-    match (state, is_complete) {
-        ("DELETE", _) => &[("oneimage delete ID", "deletes it again")],
-        ("CLONE", _) => &[(
+    match (image::State::named(state), is_complete) {
+        (Some(image::State::Delete), _) => &[("oneimage delete ID", "deletes it again")],
+        (Some(image::State::Clone), _) => &[(
             "oneimage show ID",
             "it can be used again when its copy is deleted",
         )],
@@ -123,7 +141,10 @@ fn image(state: &str, is_complete: bool) -> Choices {
         )],
         (_, true) => &[
             (
-                "onedb change-body image --id ID /IMAGE/STATE 1",
+                formatcp!(
+                    "onedb change-body image --id ID /IMAGE/STATE {}",
+                    image::State::Ready.number()
+                ),
                 "if it was complete before, for example when a snapshot was deleted: it can be used again",
             ),
             (
@@ -135,8 +156,8 @@ fn image(state: &str, is_complete: bool) -> Choices {
 }
 
 fn service(state: &str) -> Choices {
-    match state {
-        "PENDING" => &[("oneflow recover ID", "creates its virtual machines")],
+    match service::State::named(state) {
+        Some(service::State::Pending) => &[("oneflow recover ID", "creates its virtual machines")],
         _ => &[(
             "oneflow chown ID OWNER",
             "when it runs: gives its owner the virtual machines that OneFlow has created as serveradmin",

@@ -6,14 +6,12 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::host::State;
 use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use onepod_hosts::fencing::hooks::{Hook, for_failed_hosts};
 use onepod_status::OperationView;
 
 use crate::{hooks, operations};
-
-/// `ERROR` and `MONITORING_ERROR` of `enum HostState`.
-const FAILED_STATES: [i32; 2] = [3, 5];
 
 fields! {
     mod host {
@@ -22,13 +20,7 @@ fields! {
     }
 }
 
-const HOSTS: Pool = Pool {
-    method: "one.hostpool.info",
-    state: None,
-    has_pages: false,
-    element: "HOST",
-    wanted: host::PATHS,
-};
+const HOSTS: Pool = Pool::hosts(host::PATHS);
 
 /// The machines in the state UNKNOWN on failed hosts, if the cloud has a hook for failed hosts. `None` while the hook manager with the
 /// pid `manager` runs such a hook.
@@ -52,9 +44,7 @@ pub(super) async fn find(client: &Client, manager: u32) -> Result<Option<Vec<Ope
 }
 
 fn guests_if_failed(host: &Object) -> impl Iterator<Item = i32> {
-    let has_failed = host
-        .parse(host::STATE)
-        .is_some_and(|state| FAILED_STATES.contains(&state));
+    let has_failed = host.parse(host::STATE) == Some(State::Error);
     let ids = host
         .values()
         .filter(move |(wanted, _)| has_failed && *wanted == host::VM_ID);

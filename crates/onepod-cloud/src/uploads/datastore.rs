@@ -1,10 +1,9 @@
 //! The datastore of an upload, and what its drivers do with a file (7.0.2 to 7.4.0, `cp` of each driver).
 
+use one_objects::datastore::Type;
 use one_xmlrpc::{Client, Element};
 use onepod_os::error::BoxError;
 
-const IMAGE_DATASTORE: &str = "0";
-const FILE_DATASTORE: &str = "2";
 const CAPACITY_CHECK: &str = "DATASTORE_CAPACITY_CHECK";
 
 #[derive(Debug)]
@@ -19,7 +18,7 @@ impl Datastore {
     pub(super) async fn find(client: &Client, name_or_id: &str) -> Result<Self, BoxError> {
         let (mut found, mut names) = (None, Vec::new());
         let visit = |datastore: Element| {
-            if [IMAGE_DATASTORE, FILE_DATASTORE].contains(&datastore.text_at("TYPE")) {
+            if matches!(datastore.number("TYPE"), Some(Type::Image | Type::File)) {
                 names.push(datastore.text_at("NAME").to_owned());
                 if [datastore.text_at("NAME"), datastore.text_at("ID")].contains(&name_or_id) {
                     found = Some(datastore);
@@ -37,7 +36,7 @@ impl Datastore {
         let visit = |attribute: Element| {
             checks_capacity |= attribute.name == CAPACITY_CHECK && is_yes(&attribute.text);
         };
-        client.elements("one.system.config", &[], visit).await?;
+        client.each_setting(visit).await?;
         Self::new(element, checks_capacity)
     }
 
@@ -55,7 +54,7 @@ impl Datastore {
 
     /// Whether it is for kernels, ramdisks and context files, which it stores as they are.
     pub(super) fn is_for_files(&self) -> bool {
-        self.element.text_at("TYPE") == FILE_DATASTORE
+        self.element.number("TYPE") == Some(Type::File)
     }
 
     /// Nothing is known about the formats that the driver of an addon takes.

@@ -4,16 +4,17 @@ use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use one_objects::image::State;
+use one_objects::xml;
 use one_xmlrpc::Argument::{Int, Text};
 use one_xmlrpc::Client;
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use tempfile::TempPath;
 
+use super::check;
 use super::contents::{Contents, HEAD_BYTES};
 use super::datastore::Datastore;
-use super::{IMAGE_ERROR, check};
-use crate::operations;
 
 /// The filter of a pool for the caller's own objects.
 const MINE: i32 = -3;
@@ -95,13 +96,7 @@ impl<'a> NewImage<'a> {
             // The driver then looks for a backing file after it has unpacked the disk (image/drivers/image_request.rb).
             ("ONEPOD_SELF_CONTAINED".to_owned(), "YES".to_owned()),
         ];
-        let element = |(key, value): &(String, String)| {
-            let text = value
-                .replace('&', "&amp;")
-                .replace('<', "&lt;")
-                .replace('>', "&gt;");
-            format!("<{key}>{text}</{key}>")
-        };
+        let element = |(key, value): &(String, String)| xml::element(key, value);
         let template = format!(
             "<TEMPLATE>{}</TEMPLATE>",
             own.iter().chain(attributes).map(element).collect::<String>()
@@ -139,9 +134,9 @@ impl<'a> NewImage<'a> {
                 })
                 .await?;
             let image = found.ok_or("it was deleted or given away")?;
-            let state = image.text_at("STATE").parse()?;
-            if operations::image_operation(state).is_none() {
-                return Ok((state == IMAGE_ERROR).then(|| image.text_at("TEMPLATE/ERROR").to_owned()));
+            let state: State = image.text_at("STATE").parse()?;
+            if !state.is_operation() {
+                return Ok((state == State::Error).then(|| image.text_at("TEMPLATE/ERROR").to_owned()));
             }
             if polls.is_multiple_of(POLLS_PER_PROGRESS) {
                 progress(&format!(

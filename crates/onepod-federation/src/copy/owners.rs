@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::BoxError;
 use onepod_os::format;
 
@@ -160,14 +161,13 @@ impl Copy<'_> {
 
     /// `lost` has only users or only groups.
     async fn list_objects(&mut self, lost: &mut [LostOwner]) -> Result<(), BoxError> {
-        const NOT_TERMINATED: &str = "WHERE state <> 6";
         let Some(column) = lost.first().map(|first| first.owner.pool.column) else {
             return Ok(());
         };
         for local in &LOCAL_POOLS {
-            let condition = if local.table == VMS { NOT_TERMINATED } else { "" };
+            let condition = if local.table == VMS { LIVE_VMS } else { "TRUE" };
             let query = format!(
-                "SELECT {column}, oid FROM {} {condition} ORDER BY oid",
+                "SELECT {column}, oid FROM {} WHERE {condition} ORDER BY oid",
                 local.table
             );
             let mut by_owner: BTreeMap<i32, Vec<String>> = BTreeMap::new();

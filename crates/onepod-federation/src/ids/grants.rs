@@ -10,10 +10,10 @@ use crate::pools::{CLUSTERS, DATASTORES, HOSTS, LOCAL_POOLS, NETWORKS};
 pub(super) async fn highest_ids(master: &Client, zone_id: i32) -> Result<Counters, Error> {
     let mut named = Vec::new();
     let add_rule = |rule: Element| named.extend(in_rule(rule.text_at("STRING"), zone_id).unwrap_or_default());
-    master.elements("one.acl.info", &[], add_rule).await?;
+    master.each_acl_rule(add_rule).await?;
     // A VDC without groups has no rules yet.
     let add_vdc = |vdc: Element| named.extend(in_vdc(&vdc, zone_id));
-    master.elements("one.vdcpool.info", &[], add_vdc).await?;
+    master.each_vdc(add_vdc).await?;
     let mut highest = Counters::new();
     // A negative id stands for all objects.
     for (pool, id) in named

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::xml::{self, Document, Node, element};
+use one_objects::{datastore, image};
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
+use super::values::{self, Values};
 use crate::FrontEnd;
 use crate::disks::Change;
 use crate::disks::found::Found;
@@ -14,11 +16,6 @@ use crate::storage::folder::image_name;
 use crate::storage::volumes;
 use crate::vm::Vm;
 use crate::vm::disk::pool_or_default;
-use crate::xml::{self, Path as _, Values, element};
-
-/// `enum ImageType` and `enum DatastoreType`.
-const CDROM: &str = "1";
-const IMAGE_DATASTORE: &str = "0";
 
 #[derive(Default)]
 pub(super) struct Attached {
@@ -80,8 +77,8 @@ pub(super) async fn describe(
             .or_else(unused_target)
             .ok_or_else(by_hand)?;
         let image = image(found, front_end).await?;
-        let image = image.as_deref().map(xml::parse).transpose()?;
-        let image = image.as_ref().map(roxmltree::Document::root_element);
+        let image = image.as_deref().map(Document::parse).transpose()?;
+        let image = image.as_ref().map(Document::root);
         let datastore = image
             .map_or(guest.datastore, |image| image.number("DATASTORE_ID"))
             .ok_or_else(by_hand)?;
@@ -89,9 +86,9 @@ pub(super) async fn describe(
             .body("datastore_pool", datastore)
             .await?
             .ok_or_else(by_hand)?;
-        let datastore = xml::parse(&datastore)?;
+        let datastore = Document::parse(&datastore)?;
 
-        let mut values = of_datastore(datastore.root_element(), &inherited[0]);
+        let mut values = of_datastore(datastore.root(), &inherited[0]);
         values.extend(of_disk(found, id, target, state.mebibytes));
         match image {
             Some(image) => values.extend(of_image(image, found, &inherited[1])),
@@ -112,9 +109,8 @@ async fn image(found: &Found<'_>, front_end: FrontEnd<'_>) -> Result<Option<Stri
     else {
         return Ok(None);
     };
-    let is_it = |image: Node<'_, '_>| {
-        (image_name(image.string("SOURCE")) == name).then(|| xml::source(image).to_owned())
-    };
+    let is_it =
+        |image: Node<'_>| (image_name(image.string("SOURCE")) == name).then(|| image.source().to_owned());
     let known = front_end
         .read("image_pool", "TRUE", is_it)
         .await?
@@ -124,11 +120,11 @@ async fn image(found: &Found<'_>, front_end: FrontEnd<'_>) -> Result<Option<Stri
         return Ok(known);
     };
     // Ceph's name has the id of a lost image, which `images` then registers again.
-    let has_pool = |datastore: Node<'_, '_>| {
-        let [kind, driver, pool] =
-            ["TYPE", "TM_MAD", "TEMPLATE/POOL_NAME"].map(|path| datastore.string(path));
-        ((kind, driver, pool_or_default(pool)) == (IMAGE_DATASTORE, "ceph", volumes::pool(source)))
-            .then_some(())
+    let has_pool = |datastore: Node<'_>| {
+        let is_it = datastore.number("TYPE") == Some(datastore::Type::Image)
+            && datastore.string("TM_MAD") == "ceph"
+            && pool_or_default(datastore.string("TEMPLATE/POOL_NAME")) == volumes::pool(source);
+        is_it.then_some(())
     };
     let datastore = front_end
         .read("datastore_pool", "TRUE", has_pool)
@@ -163,9 +159,9 @@ fn of_disk(found: &Found<'_>, id: u32, target: String, mebibytes: u64) -> Values
     ])
 }
 
-fn of_datastore<'a>(datastore: Node<'a, 'a>, inherited: &[String]) -> Values<'a> {
-    let mut values = xml::inherited(datastore.at("TEMPLATE"), inherited);
-    values.extend(xml::copied(
+fn of_datastore<'a>(datastore: Node<'a>, inherited: &[String]) -> Values<'a> {
+    let mut values = values::inherited(datastore.find("TEMPLATE"), inherited);
+    values.extend(values::copied(
         datastore,
         [
             ("DATASTORE", "NAME"),
@@ -179,17 +175,17 @@ fn of_datastore<'a>(datastore: Node<'a, 'a>, inherited: &[String]) -> Values<'a>
     values
 }
 
-fn of_image<'a>(image: Node<'a, 'a>, found: &Found<'_>, inherited: &[String]) -> Values<'a> {
+fn of_image<'a>(image: Node<'a>, found: &Found<'_>, inherited: &[String]) -> Values<'a> {
     let is_persistent = !found.has_own_data() && !is_read_only(found);
-    let is_cdrom = image.string("TYPE") == CDROM;
+    let is_cdrom = image.number("TYPE") == Some(image::Type::Cdrom);
     let kind = match found.volume {
         Some(_) if is_cdrom => "RBD_CDROM",
         Some(_) => "RBD",
         None if is_cdrom => "CDROM",
         None => "FILE",
     };
-    let mut values = xml::inherited(image.at("TEMPLATE"), inherited);
-    values.extend(xml::copied(
+    let mut values = values::inherited(image.find("TEMPLATE"), inherited);
+    values.extend(values::copied(
         image,
         [
             ("IMAGE", "NAME"),
@@ -204,7 +200,9 @@ fn of_image<'a>(image: Node<'a, 'a>, found: &Found<'_>, inherited: &[String]) ->
         ("SAVE", yes_or_no(is_persistent)),
         ("DISK_SNAPSHOT_TOTAL_SIZE", "0".to_owned()),
     ]);
-    values.extend(is_persistent.then(|| ("PERSISTENT", "YES".to_owned())));
+    if is_persistent {
+        values.insert("PERSISTENT", "YES".to_owned());
+    }
     values
 }
 

@@ -1,16 +1,15 @@
 //! The XML under which a guest is adopted: its latest description, corrected by what the guest really has.
 
+use one_objects::xml::{self, Document, Edits, Node};
 use onepod_os::error::{BoxError, fail};
-use roxmltree::Node;
 
-use super::{attached_disks, interfaces, persistent_copies, snapshots};
+use super::{attached_disks, interfaces, persistent_copies, snapshots, values};
 use crate::disks::{self, Change};
 use crate::guest::Guest;
 use crate::record::Record;
 use crate::storage::folder::QCOW2;
 use crate::vm::disk::{Disk, Store, element as disk, snapshot_list};
 use crate::vm::{BACKUP_CONFIG, Vm};
-use crate::xml::{self, Edits, Path as _};
 use crate::{FrontEnd, backups};
 
 /// The attributes by which oned finds the device of a running operation. The next operation would act on that device instead of its own.
@@ -98,43 +97,43 @@ pub(super) async fn of(
 
 /// The images and jobs of later backups are lost, and a retention that waits must go on waiting.
 fn with_known_backups(latest: &str, own: Option<&str>) -> Result<String, BoxError> {
-    let own = own.map(xml::parse).transpose()?;
-    let known = own.as_ref().and_then(|own| own.root_element().at("BACKUPS"));
-    xml::edit(latest, |vm, edits| {
+    let own = own.map(Document::parse).transpose()?;
+    let known = own.as_ref().and_then(|own| own.root().find("BACKUPS"));
+    Ok(xml::edit(latest, |vm, edits| {
         if let Some(known) = known {
-            edits.replace(vm, "BACKUPS", xml::source(known).to_owned());
+            edits.replace(vm, "BACKUPS", known.source().to_owned());
         } else {
             edits.remove(vm.all("BACKUPS/BACKUP_IDS/ID"));
             edits.remove(vm.all(&format!("{BACKUP_CONFIG}/BACKUP_JOB_ID")));
         }
-    })
+    })?)
 }
 
-fn end_operation(vm: Node<'_, '_>, edits: &mut Edits) {
+fn end_operation(vm: Node<'_>, edits: &mut Edits) {
     for (path, marks) in MARKS_OF_OPERATIONS {
         for device in vm.all(path) {
-            if device.has_tag_name("SNAPSHOT") && device.string("HYPERVISOR_ID").is_empty() {
+            if device.name() == "SNAPSHOT" && device.string("HYPERVISOR_ID").is_empty() {
                 edits.remove([device]);
             } else {
-                edits.remove(marks.iter().filter_map(|mark| device.at(mark)));
+                edits.remove(marks.iter().filter_map(|mark| device.find(mark)));
             }
         }
     }
     backups::start_new_chain(vm, edits);
 }
 
-fn replace_disks(vm: Node<'_, '_>, changes: &[Change<'_>], attached: &str, edits: &mut Edits) {
+fn replace_disks(vm: Node<'_>, changes: &[Change<'_>], attached: &str, edits: &mut Edits) {
     for change in changes {
         if let Change::Detached(id) = change {
             edits.remove(disk(vm, *id).into_iter().chain(snapshot_list(vm, *id)));
         }
     }
-    if let Some(template) = vm.at("TEMPLATE") {
+    if let Some(template) = vm.find("TEMPLATE") {
         edits.append(template, attached.to_owned());
     }
 }
 
-fn correct(vm: Node<'_, '_>, change: &Change<'_>, edits: &mut Edits) {
+fn correct(vm: Node<'_>, change: &Change<'_>, edits: &mut Edits) {
     match change {
         Change::Resized { id, mebibytes } if let Some(disk) = disk(vm, *id) => {
             edits.set(disk, "SIZE", mebibytes);
@@ -142,7 +141,7 @@ fn correct(vm: Node<'_, '_>, change: &Change<'_>, edits: &mut Edits) {
         Change::Snapshots(id, state) if let Some(disk) = disk(vm, *id) => {
             snapshots::set_of_disk(vm, disk, *id, state, edits);
         }
-        Change::OlderThanImage(id) if let Some(disk) = disk(vm, *id) => edits.remove(disk.at("IMAGE_ID")),
+        Change::OlderThanImage(id) if let Some(disk) = disk(vm, *id) => edits.remove(disk.find("IMAGE_ID")),
         Change::SystemSnapshots(ids) => snapshots::set_of_system(vm, ids, edits),
         _ => {}
     }
@@ -160,8 +159,8 @@ impl Definition {
             format!("disk {id} is volatile, because no image of it is known: a termination or a detachment deletes its data")
         }));
         self.text = xml::edit(&self.text, |vm, edits| {
-            let Some(backups) = vm.at("BACKUPS") else { return };
-            let mut values = backups.at("BACKUP_CONFIG").map(xml::values).unwrap_or_default();
+            let Some(backups) = vm.find("BACKUPS") else { return };
+            let mut values = backups.find("BACKUP_CONFIG").map(values::of).unwrap_or_default();
             if !volatile.is_empty() {
                 values.insert("BACKUP_VOLATILE", "YES".to_owned());
                 values.entry("MODE").or_insert_with(|| "FULL".to_owned());

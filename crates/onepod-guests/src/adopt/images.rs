@@ -3,31 +3,24 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
+use one_objects::image::{DiskType, State, Type};
+use one_objects::xml::{self, Edits, Node, element};
 use onepod_os::error::{BoxError, fail};
-use roxmltree::Node;
 
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::vm::Vm;
 use crate::vm::disk::{is_persistent, snapshot_list};
-use crate::xml::{self, Edits, Path as _, element};
 
-/// `enum DiskType` of `include/Image.h`.
-const DISK_TYPES: [&str; 4] = ["FILE", "CDROM", "BLOCK", "RBD"];
-
-/// `enum ImageState`.
-const READY: u8 = 1;
-const LOCKED: [u8; 3] = [4, 9, 10];
-
-/// `onedb fsck` sets the state and the counts.
-const FIXED: &str = "<STATE>1</STATE><PREV_STATE>1</PREV_STATE><RUNNING_VMS>0</RUNNING_VMS><CLONING_OPS>0</CLONING_OPS>\
+/// `onedb fsck` corrects the state and the counts.
+const FIXED: &str = "<RUNNING_VMS>0</RUNNING_VMS><CLONING_OPS>0</CLONING_OPS>\
     <CLONING_ID>-1</CLONING_ID><TARGET_SNAPSHOT>-1</TARGET_SNAPSHOT><PATH/><FS/><VMS/><CLONES/><APP_CLONES/>\
     <SNAPSHOTS><ALLOW_ORPHANS>NO</ALLOW_ORPHANS><CURRENT_BASE>-1</CURRENT_BASE><NEXT_SNAPSHOT>0</NEXT_SNAPSHOT></SNAPSHOTS>\
     <BACKUP_INCREMENTS/><BACKUP_DISK_IDS/><PERMISSIONS><OWNER_U>1</OWNER_U><OWNER_M>1</OWNER_M><OWNER_A>0</OWNER_A>\
     <GROUP_U>0</GROUP_U><GROUP_M>0</GROUP_M><GROUP_A>0</GROUP_A><OTHER_U>0</OTHER_U><OTHER_M>0</OTHER_M><OTHER_A>0</OTHER_A></PERMISSIONS>";
 
 /// The images belong to oneadmin, because a disk does not tell whose its image was.
-pub(super) async fn statements(vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {
+pub(super) async fn statements(vm: Node<'_>, front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {
     let mut images = BTreeSet::new();
     let datastores = front_end.ids("datastore_pool", "TRUE").await?;
     let mut statements = Vec::new();
@@ -37,8 +30,9 @@ pub(super) async fn statements(vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> Res
         };
         if let Some(old) = front_end.body("image_pool", id).await? {
             let new = xml::edit(&old, |image, edits| correct(image, disk, vm, edits))?;
-            statements
-                .extend((new != old).then(|| front_end.rows.compare_and_swap("image_pool", id, &old, &new)));
+            if new != old {
+                statements.push(front_end.rows.compare_and_swap("image_pool", id, &old, &new));
+            }
             continue;
         }
         if !disk
@@ -64,15 +58,12 @@ pub(super) async fn expect_exclusive(
     locked: &BTreeSet<i32>,
     front_end: FrontEnd<'_>,
 ) -> Result<(), BoxError> {
-    let other_user = |image: Node<'_, '_>| {
+    let other_user = |image: Node<'_>| {
         let is_exclusive = image.string("PERSISTENT") == "1"
             && !image
                 .string("TEMPLATE/PERSISTENT_TYPE")
                 .eq_ignore_ascii_case("SHAREABLE");
-        let mut users = image
-            .all("VMS/ID")
-            .into_iter()
-            .filter_map(|id| id.text()?.parse().ok());
+        let mut users = image.numbers("VMS/ID").into_iter();
         users.find(|id| is_exclusive && *id != vm.guest.id && !locked.contains(id))
     };
     match front_end
@@ -87,13 +78,12 @@ pub(super) async fn expect_exclusive(
     }
 }
 
-fn correct(image: Node<'_, '_>, disk: Node<'_, '_>, vm: Node<'_, '_>, edits: &mut Edits) {
+fn correct(image: Node<'_>, disk: Node<'_>, vm: Node<'_>, edits: &mut Edits) {
     // The backup has caught the image's download or copy.
-    if image.number("STATE").is_some_and(|state| LOCKED.contains(&state)) && !disk.string("SOURCE").is_empty()
-    {
+    if image.number("STATE").is_some_and(State::is_locked) && !disk.string("SOURCE").is_empty() {
         edits.set(image, "SOURCE", disk.string("SOURCE"));
         edits.set(image, "FORMAT", disk.string("FORMAT"));
-        edits.set(image, "STATE", &READY);
+        edits.set(image, "STATE", &State::Ready.number());
     }
     // The next guest of a persistent image takes its size and its snapshots from the image.
     if is_persistent(disk) {
@@ -102,16 +92,22 @@ fn correct(image: Node<'_, '_>, disk: Node<'_, '_>, vm: Node<'_, '_>, edits: &mu
         if let Some(list) = disk.number("DISK_ID").and_then(|id| snapshot_list(vm, id)) {
             let content: String = list
                 .children()
-                .filter(|child| !child.has_tag_name("DISK_ID"))
-                .map(xml::source)
+                .filter(|child| child.name() != "DISK_ID")
+                .map(Node::source)
                 .collect();
             edits.replace(image, "SNAPSHOTS", format!("<SNAPSHOTS>{content}</SNAPSHOTS>"));
         }
     }
 }
 
-fn document(id: i32, name: &str, disk: Node<'_, '_>) -> String {
+fn document(id: i32, name: &str, disk: Node<'_>) -> String {
     let now = Timestamp::now().as_second();
+    let image_type = if disk.string("TYPE").ends_with("CDROM") {
+        Type::Cdrom
+    } else {
+        Type::Os
+    };
+    let disk_type = DiskType::named(disk.string("DISK_TYPE")).unwrap_or(DiskType::File);
     let copied = |names: &[&str]| {
         names
             .iter()
@@ -120,16 +116,12 @@ fn document(id: i32, name: &str, disk: Node<'_, '_>) -> String {
     };
     let elements = [
         element("ID", &id),
+        element("STATE", &State::Ready.number()),
+        element("PREV_STATE", &State::Ready.number()),
         "<UID>0</UID><GID>0</GID><UNAME>oneadmin</UNAME><GNAME>oneadmin</GNAME>".to_owned(),
         element("NAME", name),
-        element("TYPE", &u8::from(disk.string("TYPE").ends_with("CDROM"))),
-        element(
-            "DISK_TYPE",
-            &DISK_TYPES
-                .iter()
-                .position(|kind| *kind == disk.string("DISK_TYPE"))
-                .unwrap_or_default(),
-        ),
+        element("TYPE", &image_type.number()),
+        element("DISK_TYPE", &disk_type.number()),
         element("PERSISTENT", &u8::from(is_persistent(disk))),
         element("REGTIME", &now),
         element("MODTIME", &now),

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::xml::{self, Document, Edits, Node};
 use onepod_database::ids::{NETWORKS, SECURITY_GROUPS};
 use onepod_os::error::{BoxError, fail};
-use roxmltree::Node;
 
+use super::values;
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::guest::Guest;
@@ -13,7 +14,6 @@ use crate::protect::leases::Range;
 use crate::storage::domain::Interface;
 use crate::text::{format_mac, parse_mac};
 use crate::vm::Vm;
-use crate::xml::{self, Edits, Path as _};
 
 /// A network's own attributes that an interface gets, unless its address range has others.
 const OF_NETWORK: [&str; 6] = [
@@ -26,11 +26,11 @@ const OF_NETWORK: [&str; 6] = [
 ];
 
 pub(super) async fn correct(text: &str, guest: &Guest, front_end: FrontEnd<'_>) -> Result<String, BoxError> {
-    let document = xml::parse(text)?;
-    let (Some(domain), Some(template)) = (&guest.domain, document.root_element().at("TEMPLATE")) else {
+    let document = Document::parse(text)?;
+    let (Some(domain), Some(template)) = (&guest.domain, document.root().find("TEMPLATE")) else {
         return Ok(text.to_owned());
     };
-    let vm = Vm::read(document.root_element())?;
+    let vm = Vm::read(document.root())?;
     let mut edits = Edits::default();
     let mut ids = BTreeSet::new();
     for nic in template.all("NIC").into_iter().chain(template.all("PCI")) {
@@ -38,9 +38,7 @@ pub(super) async fn correct(text: &str, guest: &Guest, front_end: FrontEnd<'_>) 
             .all("NIC_ALIAS")
             .into_iter()
             .filter(|alias| alias.string("PARENT_ID") == nic.string("NIC_ID"));
-        if nic.has_tag_name("NIC")
-            && parse_mac(nic.string("MAC")).is_some_and(|mac| !domain.has_interface(mac))
-        {
+        if nic.name() == "NIC" && parse_mac(nic.string("MAC")).is_some_and(|mac| !domain.has_interface(mac)) {
             edits.remove(aliases.chain([nic]));
         } else {
             ids.extend(
@@ -90,21 +88,24 @@ pub(super) async fn correct(text: &str, guest: &Guest, front_end: FrontEnd<'_>) 
         .read(SECURITY_GROUPS, &among(&groups), |group| Some(rules(group)))
         .await?;
     edits.append(template, rules.into_values().collect());
-    Ok(edits.apply(text))
+    Ok(edits.apply(&document))
 }
 
 /// The element `NIC` and its security groups, if the interface can be of this network.
 fn describe(
     interface: &Interface,
     id: u32,
-    network: Node<'_, '_>,
+    network: Node<'_>,
     inherited: &[String],
 ) -> Option<(String, BTreeSet<i32>)> {
     let (index, range) = Range::all(network)
         .into_iter()
         .find_map(|range| Some((range.index_of_mac(interface.mac)?, range)))?;
-    let mut values = xml::inherited(network.at("TEMPLATE").into_iter().chain([range.node]), inherited);
-    values.extend(xml::inherited([network, range.node], &OF_NETWORK));
+    let mut values = values::inherited(
+        network.find("TEMPLATE").into_iter().chain([range.node]),
+        inherited,
+    );
+    values.extend(values::inherited([network, range.node], &OF_NETWORK));
     if range.is_reserved(index) || values.get("BRIDGE") != Some(&interface.bridge) {
         return None;
     }
@@ -117,7 +118,7 @@ fn describe(
         .flat_map(|list| list.split(','))
         .filter_map(|id| id.trim().parse().ok())
         .collect();
-    values.extend(xml::copied(
+    values.extend(values::copied(
         network,
         [
             ("NETWORK", "NAME"),
@@ -141,12 +142,12 @@ fn describe(
 }
 
 /// Without oned's addresses, a rule for a network would allow everybody. `onesecgroup commit` adds such rules.
-fn rules(group: Node<'_, '_>) -> String {
+fn rules(group: Node<'_>) -> String {
     let rules = group
         .all("TEMPLATE/RULE")
         .into_iter()
         .filter(|rule| rule.string("NETWORK_ID").is_empty());
-    let of_group = xml::copied(
+    let of_group = values::copied(
         group,
         [("SECURITY_GROUP_ID", "ID"), ("SECURITY_GROUP_NAME", "NAME")],
     );
@@ -154,7 +155,7 @@ fn rules(group: Node<'_, '_>) -> String {
         .map(|rule| {
             xml::vector(
                 "SECURITY_GROUP_RULE",
-                xml::values(rule).into_iter().chain(of_group.clone()),
+                values::of(rule).into_iter().chain(of_group.clone()),
             )
         })
         .collect()

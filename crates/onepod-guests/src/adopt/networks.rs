@@ -2,20 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::xml::{Document, Edits, Node, element};
 use onepod_database::ids::{NETWORKS, SECURITY_GROUPS};
 use onepod_os::error::{BoxError, fail};
-use roxmltree::Node;
 
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::guest::{Nic, interfaces};
 use crate::protect::leases::Range;
-use crate::xml::{self, Edits, Path as _, element};
 
 /// Returns the statements for the other objects, and adds the changes of the virtual machine to `edits`.
 pub(super) async fn join(
     id: i32,
-    vm: Node<'_, '_>,
+    vm: Node<'_>,
     edits: &mut Edits,
     front_end: FrontEnd<'_>,
 ) -> Result<Vec<String>, BoxError> {
@@ -66,19 +65,19 @@ pub(super) async fn join(
 }
 
 /// Whether a network was created in the place of the interface's lost one.
-fn replaces(network: &str, nic: Node<'_, '_>) -> bool {
+fn replaces(network: &str, nic: Node<'_>) -> bool {
     let pairs = [("NAME", "NETWORK"), ("BRIDGE", "BRIDGE"), ("VLAN_ID", "VLAN_ID")];
-    xml::parse(network).is_ok_and(|network| {
+    Document::parse(network).is_ok_and(|network| {
         pairs
             .iter()
-            .all(|(own, other)| network.root_element().string(own) == nic.string(other))
+            .all(|(own, other)| network.root().string(own) == nic.string(other))
     })
 }
 
 /// The id of the address range with the interface's address, and the network's new XML.
 fn lease(body: &str, nic: &Nic, vm: i32) -> Result<Option<(String, String)>, BoxError> {
-    let network = xml::parse(body)?;
-    for mut range in Range::all(network.root_element()) {
+    let network = Document::parse(body)?;
+    for mut range in Range::all(network.root()) {
         let Some(index) = range.index_of_mac(nic.mac) else {
             continue;
         };
@@ -88,20 +87,19 @@ fn lease(body: &str, nic: &Nic, vm: i32) -> Result<Option<(String, String)>, Box
         let mut edits = Edits::default();
         range.give(index, vm);
         range.write(&mut edits);
-        return Ok(Some((range.node.string("AR_ID").to_owned(), edits.apply(body))));
+        return Ok(Some((
+            range.node.string("AR_ID").to_owned(),
+            edits.apply(&network),
+        )));
     }
     Ok(None)
 }
 
 /// oned sends a change of a network or a security group only to the virtual machines in its lists.
 fn with_member(body: &str, vm: i32) -> Result<String, BoxError> {
-    let document = xml::parse(body)?;
-    let object = document.root_element();
-    let mut members: BTreeSet<i32> = object
-        .all("UPDATED_VMS/ID")
-        .iter()
-        .filter_map(|id| id.text()?.parse().ok())
-        .collect();
+    let document = Document::parse(body)?;
+    let object = document.root();
+    let mut members: BTreeSet<i32> = object.numbers("UPDATED_VMS/ID").into_iter().collect();
     members.insert(vm);
     let members: String = members.iter().map(|id| element("ID", id)).collect();
     let mut edits = Edits::default();
@@ -110,5 +108,5 @@ fn with_member(body: &str, vm: i32) -> Result<String, BoxError> {
         "UPDATED_VMS",
         format!("<UPDATED_VMS>{members}</UPDATED_VMS>"),
     );
-    Ok(edits.apply(body))
+    Ok(edits.apply(&document))
 }

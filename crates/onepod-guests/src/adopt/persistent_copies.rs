@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use one_objects::xml::{Document, Edits};
 use onepod_database::counters;
 use onepod_hosts::shell::Shell;
 use onepod_os::error::{BoxError, Explain as _};
@@ -12,7 +13,6 @@ use onepod_os::files;
 use crate::FrontEnd;
 use crate::guest::{Guest, Place};
 use crate::vm::{Vm, disk};
-use crate::xml::{self, Path as _};
 
 const READ_TIMEOUT: Duration = Duration::from_hours(12);
 
@@ -82,12 +82,9 @@ pub(super) async fn with_new_images(
     disks: &[u32],
     front_end: FrontEnd<'_>,
 ) -> Result<String, BoxError> {
-    let document = xml::parse(text)?;
-    let mut edits = xml::Edits::default();
-    for disk in disks
-        .iter()
-        .filter_map(|id| disk::element(document.root_element(), *id))
-    {
+    let document = Document::parse(text)?;
+    let mut edits = Edits::default();
+    for disk in disks.iter().filter_map(|id| disk::element(document.root(), *id)) {
         let allocate = "UPDATE pool_control SET last_oid = last_oid + 1 WHERE tablename = 'image_pool'";
         front_end.rows.commit(&[allocate.to_owned()]).await?;
         let id = counters::read(front_end.settings, front_end.paths)
@@ -100,7 +97,7 @@ pub(super) async fn with_new_images(
         edits.set(disk, "IMAGE", &name);
         edits.set(disk, "SOURCE", &source.display());
     }
-    Ok(edits.apply(text))
+    Ok(edits.apply(&document))
 }
 
 /// An earlier adoption, which the database has forgotten, may have left an image under the wanted name.

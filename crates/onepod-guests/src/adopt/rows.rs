@@ -1,19 +1,15 @@
 //! The rows of `vm_pool` and `history` for an adopted guest (7.4.0, `VirtualMachine.cc` and `History.cc`).
 
 use jiff::Timestamp;
+use one_objects::vm::{Action, LcmState, State};
+use one_objects::xml::{Document, Edits, Node, element};
 use onepod_database::ids::VMS;
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
 use super::{images, networks};
 use crate::guest::{Guest, Place};
-use crate::vm::{ACTIVE, HISTORY, POWEROFF, RUNNING, UNDEPLOYED};
-use crate::xml::{self, Edits, Path as _, element};
+use crate::vm::of_history;
 use crate::{FrontEnd, history};
-
-/// `enum Action`. Without the first in its history, the next deployment of an undeployed guest would replace its disks by fresh ones.
-const UNDEPLOY_ACTION: u8 = 5;
-const POWEROFF_ACTION: u8 = 19;
 
 /// Fails with the next step if the database lacks something that the guest needs.
 pub(super) async fn statements(
@@ -21,15 +17,15 @@ pub(super) async fn statements(
     text: &str,
     front_end: FrontEnd<'_>,
 ) -> Result<Vec<String>, BoxError> {
-    let document = xml::parse(text)?;
-    let vm = document.root_element();
+    let document = Document::parse(text)?;
+    let vm = document.root();
     let own = front_end.body(VMS, guest.id).await?;
-    let own = own.as_deref().map(xml::parse).transpose()?;
+    let own = own.as_deref().map(Document::parse).transpose()?;
     // What the database knows about rights counts more than a file on a host.
-    let rights = own.as_ref().map_or(vm, |own| own.root_element());
+    let rights = own.as_ref().map_or(vm, |own| own.root());
     let mut edits = Edits::default();
     for name in ["PERMISSIONS", "LOCK", "NAME"] {
-        let source = rights.at(name).map(xml::source);
+        let source = rights.find(name).map(Node::source);
         edits.replace(vm, name, source.unwrap_or_default().to_owned());
     }
     let mut owners = Vec::new();
@@ -46,10 +42,13 @@ pub(super) async fn statements(
         owners.push(id.to_string());
     }
     let (state, lcm_state, action) = match guest.place {
-        _ if guest.is_running => (ACTIVE, RUNNING, 0),
-        Place::Host(_) => (POWEROFF, 0, POWEROFF_ACTION),
-        _ => (UNDEPLOYED, 0, UNDEPLOY_ACTION),
+        _ if guest.is_running => (State::Active, LcmState::Running, Action::None),
+        Place::Host(_) => (State::Poweroff, LcmState::LcmInit, Action::Poweroff),
+        // Without this action in its history, the next deployment would replace its disks by fresh ones.
+        _ => (State::Undeployed, LcmState::LcmInit, Action::Undeploy),
     };
+    let is_undeployed = state == State::Undeployed;
+    let (state, lcm_state) = (state.number(), lcm_state.number());
     for (name, value) in [
         ("STATE", state),
         ("PREV_STATE", state),
@@ -64,7 +63,7 @@ pub(super) async fn statements(
     // The actions that were scheduled after the backup are lost.
     let actions = own
         .as_ref()
-        .and_then(|own| Some(&own.input_text()[rights.at("SCHED_ACTIONS")?.range()]));
+        .and_then(|own| Some(own.root().find("SCHED_ACTIONS")?.source()));
     edits.replace(
         vm,
         "SCHED_ACTIONS",
@@ -87,18 +86,19 @@ pub(super) async fn statements(
     let sequence = last.as_ref().map_or(0, |(last, _)| last + 1);
     let literal = |text: &str| front_end.rows.literal(text);
     statements.extend(history::close(id, now, front_end).await?);
-    let end = if state == UNDEPLOYED { now } else { 0 };
+    let end = if is_undeployed { now } else { 0 };
     let history = placement(guest, vm, front_end).await?
         + &times(guest, now, end)
         + &element("SEQ", &sequence)
-        + &element("ACTION", &action);
+        + &element("ACTION", &action.number());
     edits.replace(
         vm,
         "HISTORY_RECORDS",
         format!("<HISTORY_RECORDS><HISTORY>{history}</HISTORY></HISTORY_RECORDS>"),
     );
-    let body = edits.apply(text);
-    let body = &body[xml::parse(&body)?.root_element().range()];
+    let body = edits.apply(&document);
+    let body = Document::parse(&body)?;
+    let body = body.root().source();
     let may_use = ["OWNER_U", "GROUP_U", "OTHER_U"]
         .map(|name| u8::from(rights.string(&format!("PERMISSIONS/{name}")) == "1").to_string());
     // oned derives `short_body` and `body_json` at its next change of the virtual machine.
@@ -140,11 +140,8 @@ async fn owner(
 }
 
 /// The elements of a history record that say where the guest is.
-async fn placement(guest: &Guest, vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> Result<String, BoxError> {
-    let name = guest
-        .place
-        .host()
-        .unwrap_or(vm.string(&format!("{HISTORY}/HOSTNAME")));
+async fn placement(guest: &Guest, vm: Node<'_>, front_end: FrontEnd<'_>) -> Result<String, BoxError> {
+    let name = guest.place.host().unwrap_or(of_history(vm, "HOSTNAME"));
     let host = front_end
         .hosts()
         .await?
@@ -169,7 +166,7 @@ async fn placement(guest: &Guest, vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> 
     Ok(numbers.map(|(name, number)| element(name, &number)).concat()
         + &element("HOSTNAME", name)
         + &element("VM_MAD", &host.driver)
-        + &element("TM_MAD", xml::parse(&datastore)?.root_element().string("TM_MAD")))
+        + &element("TM_MAD", Document::parse(&datastore)?.root().string("TM_MAD")))
 }
 
 fn times(guest: &Guest, now: i64, end: i64) -> String {

@@ -3,21 +3,14 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use roxmltree::Node;
+use one_objects::xml::{self, Edits, Node, element};
 
 use crate::storage::disk_state::{DiskState, Layout, Snapshot};
 use crate::vm::disk::snapshot_list;
 use crate::vm::system_snapshot_id;
-use crate::xml::{self, Edits, Path as _, element};
 
 /// Known snapshots keep their names and dates.
-pub(super) fn set_of_disk(
-    vm: Node<'_, '_>,
-    disk: Node<'_, '_>,
-    id: u32,
-    state: &DiskState,
-    edits: &mut Edits,
-) {
+pub(super) fn set_of_disk(vm: Node<'_>, disk: Node<'_>, id: u32, state: &DiskState, edits: &mut Edits) {
     let list = snapshot_list(vm, id);
     let known = list.map(|list| list.all("SNAPSHOT")).unwrap_or_default();
     let or_none = |id: Option<u32>| id.map_or(-1, i64::from).to_string();
@@ -83,8 +76,10 @@ pub(super) fn set_of_disk(
     edits.set(disk, "DISK_SNAPSHOT_TOTAL_SIZE", &total);
 }
 
-pub(super) fn set_of_system(vm: Node<'_, '_>, ids: &BTreeSet<u32>, edits: &mut Edits) {
-    let Some(template) = vm.at("TEMPLATE") else { return };
+pub(super) fn set_of_system(vm: Node<'_>, ids: &BTreeSet<u32>, edits: &mut Edits) {
+    let Some(template) = vm.find("TEMPLATE") else {
+        return;
+    };
     let mut forgotten = ids.clone();
     let known = template.all("SNAPSHOT").into_iter();
     edits.remove(

@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use one_objects::scheduled_action::{End, Repeat};
+use one_objects::xml::Node;
 use onepod_database::ids::VMS;
 use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
 use super::order::{Decision, Order, Subject};
 use crate::FrontEnd;
 use crate::front_end::among;
-use crate::xml::Path as _;
 
-const POOL: &str = "schedaction_pool";
+pub(super) const POOL: &str = "schedaction_pool";
 const NEVER: i32 = i32::MAX;
 
 /// Sunstone and `onevm show` show it to the owner.
@@ -34,12 +34,6 @@ const HARMLESS: [&str; 6] = [
 ];
 const STOPPING: [&str; 5] = ["poweroff", "reboot", "stop", "suspend", "undeploy"];
 
-/// `enum Repeat` and `enum EndOn`.
-const WEEKLY: u8 = 0;
-const MONTHLY: u8 = 1;
-const HOURLY: u8 = 3;
-const ENDS_ON_DATE: u8 = 2;
-
 /// The last day of a leap year comes once in this many days.
 const MAX_DAYS_BETWEEN_RUNS: i64 = 4 * 366;
 
@@ -50,21 +44,21 @@ struct Action {
     arguments: String,
     time: i64,
     done: i64,
-    repeat: Option<u8>,
+    repeat: Option<Repeat>,
     /// For an hourly action, the hours between two runs.
     days: Vec<i16>,
     end: Option<i64>,
 }
 
 impl Action {
-    fn read(action: Node<'_, '_>) -> Option<Self> {
+    fn read(action: Node<'_>) -> Option<Self> {
         Some(Self {
             vm: action.number("PARENT_ID")?,
             name: action.string("ACTION").to_owned(),
             arguments: action.string("ARGS").to_owned(),
             time: action.number("TIME")?,
             done: action.number("DONE").unwrap_or(-1),
-            repeat: action.number("REPEAT"),
+            repeat: action.number("REPEAT").filter(|repeat| *repeat != Repeat::None),
             days: action
                 .string("DAYS")
                 .split(',')
@@ -72,7 +66,7 @@ impl Action {
                 .collect(),
             end: action
                 .number("END_VALUE")
-                .filter(|_| action.number("END_TYPE") == Some(ENDS_ON_DATE)),
+                .filter(|_| action.number("END_TYPE") == Some(End::Date)),
         })
     }
 
@@ -93,15 +87,19 @@ impl Action {
         let Some(repeat) = self.repeat.filter(|_| self.time <= now) else {
             return Some(self.time);
         };
-        let hours = if repeat == HOURLY { *self.days.first()? } else { 24 };
+        let hours = if repeat == Repeat::Hourly {
+            *self.days.first()?
+        } else {
+            24
+        };
         let step = 3600 * i64::from(hours.max(1));
         let is_its_day = |time: &i64| {
             Timestamp::from_second(*time).is_ok_and(|time| {
                 let date = zone.to_datetime(time);
                 self.days.contains(&match repeat {
-                    HOURLY => hours,
-                    WEEKLY => date.weekday().to_sunday_zero_offset().into(),
-                    MONTHLY => date.day().into(),
+                    Repeat::Hourly => hours,
+                    Repeat::Weekly => date.weekday().to_sunday_zero_offset().into(),
+                    Repeat::Monthly => date.day().into(),
                     _ => date.day_of_year() - 1,
                 })
             })
@@ -141,18 +139,27 @@ async fn read(condition: &str, front_end: FrontEnd<'_>) -> Result<BTreeMap<i32, 
     front_end.read(POOL, &condition, Action::read).await
 }
 
-pub(super) async fn hold(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    hold_among(|_| true, front_end).await
+pub(super) async fn hold(condition: &str, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    hold_among(condition, |_| true, front_end).await
 }
 
 /// A stop that came due while its virtual machine was locked would run as soon as the lock goes.
 pub(crate) async fn hold_overdue(vms: &BTreeSet<i32>, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    hold_among(|action| action.stops() && vms.contains(&action.vm), front_end).await
+    hold_among(
+        "TRUE",
+        |action| action.stops() && vms.contains(&action.vm),
+        front_end,
+    )
+    .await
 }
 
-async fn hold_among(is_chosen: impl Fn(&Action) -> bool, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+async fn hold_among(
+    condition: &str,
+    is_chosen: impl Fn(&Action) -> bool,
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
     let now = Timestamp::now().as_second();
-    let mut actions = read("time > done", front_end).await?;
+    let mut actions = read(&format!("time > done AND {condition}"), front_end).await?;
     actions.retain(|_, action| is_chosen(action) && action.must_wait(now));
     let chosen = among(actions.keys());
     front_end
@@ -253,12 +260,12 @@ mod tests {
         let (time, now) = (at("01-01T20"), at("01-05T10"));
         for (repeat, days, end, expected) in [
             (None, vec![], None, Some("01-01T20")),
-            (Some(HOURLY), vec![6], None, Some("01-05T14")),
-            (Some(WEEKLY), vec![2, 5], None, Some("01-05T20")),
-            (Some(WEEKLY), vec![0], None, Some("01-10T20")),
-            (Some(MONTHLY), vec![1], None, Some("02-01T20")),
-            (Some(2), vec![0, 9], None, Some("01-10T20")),
-            (Some(HOURLY), vec![6], Some(now), None),
+            (Some(Repeat::Hourly), vec![6], None, Some("01-05T14")),
+            (Some(Repeat::Weekly), vec![2, 5], None, Some("01-05T20")),
+            (Some(Repeat::Weekly), vec![0], None, Some("01-10T20")),
+            (Some(Repeat::Monthly), vec![1], None, Some("02-01T20")),
+            (Some(Repeat::Yearly), vec![0, 9], None, Some("01-10T20")),
+            (Some(Repeat::Hourly), vec![6], Some(now), None),
         ] {
             let action = Action {
                 time,

@@ -2,16 +2,15 @@
 //!
 //! While it waits, it is 0, which keeps all backups, and another attribute has its value.
 
+use one_objects::xml::{Edits, Node};
 use onepod_database::ids::VMS;
 use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::BoxError;
-use roxmltree::Node;
 
 use super::order::{Decision, Order, Subject};
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::vm::BACKUP_CONFIG;
-use crate::xml::{Edits, Path as _};
 
 const IN_FORCE: &str = "KEEP_LAST";
 const WAITING: &str = "ONEPOD_WAITING_KEEP_LAST";
@@ -19,7 +18,7 @@ const WAITING: &str = "ONEPOD_WAITING_KEEP_LAST";
 /// A kind of object that has a retention.
 #[derive(Clone, Copy)]
 pub(super) struct Retention {
-    pool: &'static str,
+    pub(super) pool: &'static str,
     live_rows: &'static str,
     template: &'static str,
     noun: &'static str,
@@ -41,26 +40,13 @@ pub(super) const OF_JOBS: Retention = Retention {
     subject: Subject::RetentionOfJob,
 };
 
-pub(super) async fn hold(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    for kind in [OF_VMS, OF_JOBS] {
-        kind.rewrite(&kind.having(IN_FORCE), front_end, |template, edits| {
-            // A job writes its own value into its virtual machines before each backup.
-            if let Some(count) = count(template, IN_FORCE).filter(|_| template.at("BACKUP_JOB_ID").is_none())
-            {
-                edits.set(template, IN_FORCE, &0);
-                edits.set(template, WAITING, &count);
-            }
-        })
-        .await?;
-    }
-    Ok(())
-}
-
 /// A value that the owner has set since is a new order.
 pub(super) async fn forget_replaced(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
     for kind in [OF_VMS, OF_JOBS] {
         kind.rewrite(&kind.having(WAITING), front_end, |template, edits| {
-            edits.remove(count(template, IN_FORCE).and(template.at(WAITING)));
+            if count(template, IN_FORCE).is_some() {
+                edits.remove(template.all(WAITING));
+            }
         })
         .await?;
     }
@@ -70,8 +56,8 @@ pub(super) async fn forget_replaced(front_end: FrontEnd<'_>) -> Result<(), BoxEr
 pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxError> {
     let mut orders = Vec::new();
     for kind in [OF_VMS, OF_JOBS] {
-        let order = |object: Node<'_, '_>| {
-            let (id, count) = (object.number("ID")?, waiting_count(object.at(kind.template)?)?);
+        let order = |object: Node<'_>| {
+            let (id, count) = (object.number("ID")?, waiting_count(object.find(kind.template)?)?);
             let [name, owner] = ["NAME", "UNAME"].map(|name| object.string(name));
             Some((kind.subject)(id).order(format!(
                 "deletes the backups of {} {id} {name:?} of {owner:?} beyond the last {count}",
@@ -89,6 +75,20 @@ pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxEr
 }
 
 impl Retention {
+    pub(super) async fn hold(self, condition: &str, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+        let condition = format!("{} AND {condition}", self.having(IN_FORCE));
+        self.rewrite(&condition, front_end, |template, edits| {
+            // A job writes its own value into its virtual machines before each backup.
+            if let Some(count) =
+                count(template, IN_FORCE).filter(|_| template.find("BACKUP_JOB_ID").is_none())
+            {
+                edits.set(template, IN_FORCE, &0);
+                edits.set(template, WAITING, &count);
+            }
+        })
+        .await
+    }
+
     pub(super) async fn decide(
         self,
         id: i32,
@@ -99,7 +99,7 @@ impl Retention {
             if let Some(count) = waiting_count(template).filter(|_| decision == Decision::Release) {
                 edits.set(template, IN_FORCE, &count);
             }
-            edits.remove(template.at(WAITING));
+            edits.remove(template.all(WAITING));
         })
         .await
     }
@@ -112,11 +112,11 @@ impl Retention {
         self,
         condition: &str,
         front_end: FrontEnd<'_>,
-        change: impl Fn(Node<'_, '_>, &mut Edits),
+        change: impl Fn(Node<'_>, &mut Edits),
     ) -> Result<(), BoxError> {
         front_end
             .rewrite(self.pool, condition, |object, edits| {
-                if let Some(template) = object.at(self.template) {
+                if let Some(template) = object.find(self.template) {
                     change(template, edits);
                 }
             })
@@ -124,10 +124,10 @@ impl Retention {
     }
 }
 
-fn count(template: Node<'_, '_>, attribute: &str) -> Option<u32> {
+fn count(template: Node<'_>, attribute: &str) -> Option<u32> {
     template.number(attribute).filter(|count| *count > 0)
 }
 
-fn waiting_count(template: Node<'_, '_>) -> Option<u32> {
+fn waiting_count(template: Node<'_>) -> Option<u32> {
     count(template, WAITING).filter(|_| count(template, IN_FORCE).is_none())
 }

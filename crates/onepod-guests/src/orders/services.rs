@@ -6,51 +6,44 @@
 use std::fs::File;
 use std::time::Duration;
 
+use const_format::formatcp;
+use one_objects::service::{DOCUMENT_TYPE, RUNNING_ROLE, ScaleWay, State};
+use one_objects::xml::{self, Node};
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool};
-use roxmltree::Node;
 use serde_json::{Map, Value};
 
 use super::order::{Decision, Order, Subject};
 use crate::FrontEnd;
 use crate::front_end::among;
-use crate::xml::Path as _;
 
 type Object = Map<String, Value>;
 
-const POOL: &str = "document_pool";
-const SERVICES: &str = "type = 100";
+pub(super) const POOL: &str = "document_pool";
+const SERVICES: &str = formatcp!("type = {DOCUMENT_TYPE}");
 const WAITING: &str = "onepod_waiting";
 const TRIGGERS: [&str; 3] = ["expression", "recurrence", "start_time"];
 const RECOVER_TIMEOUT: Duration = Duration::from_mins(5);
 /// A longer wait for OneFlow is announced.
 const QUIET_WAIT: Duration = Duration::from_secs(2);
 
-/// `Service::STATE`, `Role::STATE` and `Role::SCALE_WAYS`.
-const RUNNING: i64 = 2;
-const UNDEPLOYING: i64 = 3;
-const DONE: i64 = 5;
-const FAILED_UNDEPLOYING: i64 = 6;
-const SCALING: i64 = 8;
-const FAILED_SCALING: i64 = 9;
-const DOWN: i64 = 1;
-
-pub(super) async fn hold(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    rewrite(SERVICES, hold_service, front_end).await
+pub(super) async fn hold(condition: &str, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    rewrite(&format!("{SERVICES} AND {condition}"), hold_service, front_end).await
 }
 
 fn hold_service(service: &mut Object) {
-    let is_shrinking = roles(service).any(|role| number(role, "scale_way") == Some(DOWN));
-    let failed = match number(service, "state") {
-        Some(DONE) => return,
-        Some(UNDEPLOYING) => Some(FAILED_UNDEPLOYING),
-        Some(SCALING) if is_shrinking => Some(FAILED_SCALING),
+    let is_shrinking =
+        roles(service).any(|role| number(role, "scale_way") == Some(ScaleWay::Down.number().into()));
+    let failed = match state(service) {
+        Some(State::Done) => return,
+        Some(State::Undeploying) => Some(State::FailedUndeploying),
+        Some(State::Scaling) if is_shrinking => Some(State::FailedScaling),
         _ => None,
     };
     if let Some(state) = failed {
-        service.insert("state".to_owned(), state.into());
+        service.insert("state".to_owned(), state.number().into());
         service.insert(WAITING.to_owned(), true.into());
     }
     for policy in policies(service).filter(|policy| can_shrink(policy) && has_trigger(policy)) {
@@ -65,16 +58,16 @@ fn hold_service(service: &mut Object) {
 }
 
 pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxError> {
-    let orders = |document: Node<'_, '_>| {
+    let orders = |document: Node<'_>| {
         let (id, mut service) = (document.number("ID")?, body(document)?);
         let name = format!(
             "service {id} {:?} of {:?}",
             document.string("NAME"),
             document.string("UNAME")
         );
-        let step = match number(&service, "state").filter(|_| service.contains_key(WAITING)) {
-            Some(FAILED_UNDEPLOYING) => Some(format!("terminates all VMs of {name}")),
-            Some(FAILED_SCALING) => Some(format!("terminates VMs of {name}, which was scaling down")),
+        let step = match state(&service).filter(|_| service.contains_key(WAITING)) {
+            Some(State::FailedUndeploying) => Some(format!("terminates all VMs of {name}")),
+            Some(State::FailedScaling) => Some(format!("terminates VMs of {name}, which was scaling down")),
             _ => None,
         };
         let scaling = policies(&mut service)
@@ -114,11 +107,11 @@ pub(super) async fn decide_step(
 /// The service runs on with the virtual machines that it has.
 fn discard_step(service: &mut Object) {
     service.remove(WAITING);
-    service.insert("state".to_owned(), RUNNING.into());
+    service.insert("state".to_owned(), State::Running.number().into());
     for role in roles(service) {
         let nodes = role.get("nodes").and_then(Value::as_array).map_or(0, Vec::len);
         role.remove("scale_way");
-        role.insert("state".to_owned(), RUNNING.into());
+        role.insert("state".to_owned(), RUNNING_ROLE.into());
         role.insert("cardinality".to_owned(), nodes.into());
     }
 }
@@ -180,20 +173,31 @@ async fn rewrite(
 ) -> Result<(), BoxError> {
     front_end
         .rewrite(POOL, condition, |document, edits| {
-            let (Some(template), Some(old)) = (document.at("TEMPLATE"), body(document)) else {
+            let (Some(template), Some(old)) = (document.find("TEMPLATE"), body(document)) else {
                 return;
             };
             let mut new = old.clone();
             change(&mut new);
             if new != old {
-                let json = Value::Object(new).to_string().replace("]]>", r"]]\u003e");
-                edits.replace(template, "BODY", format!("<BODY><![CDATA[{json}]]></BODY>"));
+                edits.replace(template, "BODY", xml::attribute("BODY", &to_json(new)));
             }
         })
         .await
 }
 
-fn body(document: Node<'_, '_>) -> Option<Object> {
+/// With escapes for what a CDATA section cannot carry.
+fn to_json(service: Object) -> String {
+    let json = Value::Object(service).to_string();
+    json.replace("]]>", r"]]\u003e")
+        .replace('\u{fffe}', r"\ufffe")
+        .replace('\u{ffff}', r"\uffff")
+}
+
+fn state(service: &Object) -> Option<State> {
+    i32::try_from(number(service, "state")?).ok().map(State::from)
+}
+
+fn body(document: Node<'_>) -> Option<Object> {
     serde_json::from_str(document.string("TEMPLATE/BODY")).ok()
 }
 
@@ -254,6 +258,17 @@ mod tests {
             change(service.as_object_mut().unwrap());
         }
         service
+    }
+
+    #[test]
+    fn a_rewritten_body_stays_xml() {
+        let service = json!({"name": "]]>\u{1}\u{fffe}\u{ffff}"});
+        let text = xml::attribute("BODY", &to_json(service.as_object().unwrap().clone()));
+        let document = xml::Document::parse(&text).unwrap();
+        assert_eq!(
+            serde_json::from_str::<Value>(document.root().text()).unwrap(),
+            service
+        );
     }
 
     #[test]

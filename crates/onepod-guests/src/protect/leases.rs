@@ -7,15 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use roxmltree::{Document, Node};
+use one_objects::acl;
+use one_objects::xml::{self, Document, Edits, Node};
 
 use crate::guest::{Guest, Nic};
 use crate::record::Holds;
 use crate::text::parse_mac;
-use crate::xml::{Edits, Path as _, Values};
 
 /// The owner of a lease is an object's type plus its id.
-const OF_VM: u64 = 0x10_0000_0000;
+const OF_VM: u64 = acl::VM.cast_unsigned();
 const ON_HOLD: u64 = OF_VM | 0xffff_ffff;
 
 #[derive(Debug, Default)]
@@ -27,7 +27,7 @@ pub(super) struct Claims<'a> {
 }
 
 pub(crate) struct Range<'a> {
-    pub(crate) node: Node<'a, 'a>,
+    pub(crate) node: Node<'a>,
     first_mac: u64,
     size: u64,
     leases: BTreeMap<u64, u64>,
@@ -35,8 +35,8 @@ pub(crate) struct Range<'a> {
 
 impl<'a> Range<'a> {
     /// Without shared ranges, whose addresses are meant to be used several times.
-    pub(crate) fn all(network: Node<'a, 'a>) -> Vec<Self> {
-        let read = |node: Node<'a, 'a>| {
+    pub(crate) fn all(network: Node<'a>) -> Vec<Self> {
+        let read = |node: Node<'a>| {
             let numbers: Vec<u64> = node
                 .string("ALLOCATED")
                 .split_whitespace()
@@ -70,7 +70,7 @@ impl<'a> Range<'a> {
     }
 
     /// The IP addresses of an index, under the names that they have in an interface.
-    pub(crate) fn addresses(&self, index: u64) -> Values<'static> {
+    pub(crate) fn addresses(&self, index: u64) -> BTreeMap<&'static str, String> {
         let mac = self.first_mac + index;
         let eui64 = ((mac >> 24 << 40) | 0xff_fe00_0000 | (mac & 0xff_ffff)) ^ (1 << 57);
         let ipv6 = |first: Option<Ipv6Addr>, offset: u64| {
@@ -115,11 +115,7 @@ impl<'a> Range<'a> {
             .iter()
             .map(|(index, owner)| format!(" {index} {owner}"))
             .collect();
-        edits.replace(
-            self.node,
-            "ALLOCATED",
-            format!("<ALLOCATED><![CDATA[{pairs}]]></ALLOCATED>"),
-        );
+        edits.replace(self.node, "ALLOCATED", xml::attribute("ALLOCATED", &pairs));
     }
 }
 
@@ -130,7 +126,7 @@ pub(super) fn update(
     holds: &mut Holds,
     conflicts: &mut BTreeMap<i32, BTreeSet<i32>>,
 ) -> Option<String> {
-    let network = document.root_element();
+    let network = document.root();
     let mut used: usize = network.number("USED_LEASES").unwrap_or_default();
     let mut edits = None;
     let ranges = Range::all(network);
@@ -178,13 +174,12 @@ pub(super) fn update(
     }
     let mut edits: Edits = edits?;
     edits.set(network, "USED_LEASES", &used);
-    Some(edits.apply(document.input_text()))
+    Some(edits.apply(document))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::xml;
 
     fn network(owner: Option<u64>) -> String {
         format!(
@@ -199,9 +194,9 @@ mod tests {
     fn settle(body: &str, claims: &Claims<'_>, holds: &mut Holds) -> (String, bool) {
         let mut conflicts = BTreeMap::new();
         let new =
-            update(&xml::parse(body).unwrap(), claims, holds, &mut conflicts).unwrap_or(body.to_owned());
+            update(&Document::parse(body).unwrap(), claims, holds, &mut conflicts).unwrap_or(body.to_owned());
         assert_eq!(
-            update(&xml::parse(&new).unwrap(), claims, holds, &mut conflicts),
+            update(&Document::parse(&new).unwrap(), claims, holds, &mut conflicts),
             None
         );
         (new, !conflicts.is_empty())
@@ -211,7 +206,7 @@ mod tests {
     fn an_index_has_the_addresses_that_oned_derives() {
         let range = "<TYPE>IP4_6</TYPE><MAC>02:00:c0:00:02:01</MAC><IP>192.0.2.1</IP><GLOBAL_PREFIX>2001:db8::</GLOBAL_PREFIX><SIZE>8</SIZE>";
         let text = format!("<VNET><AR_POOL><AR>{range}</AR></AR_POOL></VNET>");
-        let addresses = Range::all(xml::parse(&text).unwrap().root_element())[0].addresses(2);
+        let addresses = Range::all(Document::parse(&text).unwrap().root())[0].addresses(2);
         assert_eq!(
             addresses.values().collect::<Vec<_>>(),
             ["192.0.2.3", "2001:db8::c0ff:fe00:203", "fe80::c0ff:fe00:203"]

@@ -2,21 +2,16 @@
 //! only an administrator can remove it (7.4.0, `AclManager.cc` and `PoolObjectSQL.cc`).
 
 use jiff::Timestamp;
+use one_objects::lock::Level;
+use one_objects::user::ONEADMIN;
+use one_objects::xml::{self, Document, Edits, Node, element};
 use onepod_database::rows::Rows;
-use onepod_os::error::BoxError;
 
 use crate::record::Locks;
-use crate::xml::{self, Edits, Path as _};
+use crate::unreadable::root_of;
 
 /// oned numbers its requests from 0, so this marks a lock as onepod's.
 const REQUEST: i32 = -2;
-
-/// `enum LockStates`: what is refused, with everything that needs more rights.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Level {
-    Use = 1,
-    Manage = 2,
-}
 
 /// The object's new XML, if its lock must come or go.
 pub(super) fn update(
@@ -24,39 +19,59 @@ pub(super) fn update(
     body: &str,
     wanted: Option<Level>,
     locks: &mut Locks,
-) -> Result<Option<String>, BoxError> {
-    let document = xml::parse(body)?;
-    let object = document.root_element();
-    let lock = match (wanted, object.number("LOCK/REQ_ID") == Some(REQUEST)) {
+) -> Result<Option<String>, xml::Error> {
+    let document = Document::parse(body)?;
+    let object = document.root();
+    let present = object.find("LOCK");
+    let is_own = present.is_some_and(|lock| lock.number("REQ_ID") == Some(REQUEST));
+    let lock = match (wanted, is_own) {
         (Some(_), true) => return Ok(None),
         (None, false) => {
             locks.remove(&id);
             return Ok(None);
         }
         (Some(level), false) => {
-            locks.insert(
-                id,
-                object
-                    .at("LOCK")
-                    .map(|lock| body[lock.range()].to_owned())
-                    .unwrap_or_default(),
-            );
+            locks.insert(id, present.map_or("", Node::source).to_owned());
             // An owner's stricter lock must not become weaker.
-            let level = if object.string("LOCK/LOCKED") == "1" {
-                Level::Use
-            } else {
-                level
-            } as u8;
-            let now = Timestamp::now().as_second();
-            format!(
-                "<LOCK><LOCKED>{level}</LOCKED><OWNER>0</OWNER><TIME>{now}</TIME><REQ_ID>{REQUEST}</REQ_ID></LOCK>"
-            )
+            let is_strict = object.number("LOCK/LOCKED") == Some(Level::Use);
+            own_lock(if is_strict { Level::Use } else { level })
         }
         (None, true) => locks.get(&id).cloned().unwrap_or_default(),
     };
     let mut edits = Edits::default();
     edits.replace(object, "LOCK", lock);
-    Ok(Some(edits.apply(body)))
+    Ok(Some(edits.apply(&document)))
+}
+
+/// The statement that gives an object with damaged XML a lock, unless it has one. oned cannot load such an object, and finds it locked
+/// as soon as somebody has repaired it.
+pub(super) fn statement_for_damaged(
+    pool: &str,
+    id: i32,
+    body: &str,
+    level: Level,
+    locks: &mut Locks,
+    rows: Rows<'_>,
+) -> Option<String> {
+    let start = format!("<{}>{}", root_of(pool), element("ID", &id));
+    if body.strip_prefix(&start)?.starts_with("<LOCK>") {
+        return None;
+    }
+    locks.entry(id).or_default();
+    let [from, to] = [
+        rows.literal(&start),
+        rows.literal(&(start.clone() + &own_lock(level))),
+    ];
+    Some(format!(
+        "UPDATE {pool} SET body = REPLACE(body, {from}, {to}) WHERE oid = {id}"
+    ))
+}
+
+fn own_lock(level: Level) -> String {
+    let (level, now) = (level.number(), Timestamp::now().as_second());
+    format!(
+        "<LOCK><LOCKED>{level}</LOCKED><OWNER>{ONEADMIN}</OWNER><TIME>{now}</TIME><REQ_ID>{REQUEST}</REQ_ID></LOCK>"
+    )
 }
 
 /// Sends only the part that changes, if that is unambiguous: a large cloud can need a lock on each of its virtual machines.

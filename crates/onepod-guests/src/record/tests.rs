@@ -3,7 +3,12 @@ use serde_json::Value;
 use super::*;
 
 fn json(body: &str) -> Value {
-    serde_json::from_slice(&BASE64_STANDARD.decode(attribute(body, "RECOVERY")).unwrap()).unwrap()
+    serde_json::from_slice(
+        &BASE64_STANDARD
+            .decode(Document::parse(body).unwrap().root().text())
+            .unwrap(),
+    )
+    .unwrap()
 }
 
 fn contains(whole: &Value, part: &Value) -> bool {

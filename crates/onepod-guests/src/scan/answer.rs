@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use one_objects::xml::Document;
 use onepod_database::counters::{self, Counters};
 use onepod_database::ids::{self, NETWORKS, SECURITY_GROUPS, VMS};
 use onepod_os::error::{BoxError, fail};
@@ -12,7 +13,6 @@ use crate::guest::{Guest, Place};
 use crate::storage::folder::{DiskFile, Folder, image_name};
 use crate::text::bounded;
 use crate::vm::Vm;
-use crate::xml::{self, Path as _};
 
 pub(super) const MAX_DOCUMENT_BYTES: usize = 1 << 20;
 
@@ -195,14 +195,14 @@ impl Answer {
 
     fn read_vm(&mut self, datastore: i32, id: i32, encoded: &str) -> Result<Guest, BoxError> {
         let text = decode(encoded)?;
-        let document = xml::parse(&text)?;
-        let root = document.root_element();
+        let document = Document::parse(&text)?;
+        let root = document.root();
         let Vm { guest, macs, .. } = Vm::read(root)?;
         if guest.id != id {
             return fail(format!("it is that of VM {}", guest.id));
         }
         for (path, pool) in IDS {
-            for id in root.all(path).iter().filter_map(|node| node.text()?.parse().ok()) {
+            for id in root.numbers(path) {
                 self.include(pool, id);
             }
         }
@@ -221,7 +221,7 @@ impl Answer {
 
     fn add_domain(&mut self, encoded: &str, checkpoint: Option<u32>) -> Result<(), BoxError> {
         let mut guest =
-            Guest::of_domain(xml::parse(&decode(encoded)?)?.root_element()).ok_or("it has another name")?;
+            Guest::of_domain(Document::parse(&decode(encoded)?)?.root()).ok_or("it has another name")?;
         if let Some(domain) = &mut guest.domain {
             domain.checkpoint = checkpoint;
         }

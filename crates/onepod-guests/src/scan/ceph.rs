@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
+use one_objects::xml::Node;
 use onepod_hosts::shell::Shell;
 use onepod_os::error::{BoxError, fail};
-use roxmltree::Node;
 
 use crate::FrontEnd;
 use crate::storage::volumes::{self, Row, Volumes};
 use crate::vm::disk::pool_or_default;
-use crate::xml::Path as _;
 
 /// Without the timeouts, `rbd` waits for ever for a cluster that is down.
 const LIST: [&str; 7] = [
@@ -49,9 +48,9 @@ pub(super) async fn list(
     front_end: FrontEnd<'_>,
 ) -> Result<Listings, BoxError> {
     let hosts = front_end.hosts().await?;
-    let read = |datastore: Node<'_, '_>| {
+    let read = |datastore: Node<'_>| {
         let template = datastore
-            .at("TEMPLATE")
+            .find("TEMPLATE")
             .filter(|_| datastore.string("TM_MAD") == "ceph")?;
         let mut bridges: Vec<String> = template
             .string("BRIDGE_LIST")
@@ -59,11 +58,7 @@ pub(super) async fn list(
             .map(str::to_owned)
             .collect();
         if bridges.is_empty() {
-            let clusters: Vec<i32> = datastore
-                .all("CLUSTERS/ID")
-                .iter()
-                .filter_map(|id| id.text()?.parse().ok())
-                .collect();
+            let clusters: Vec<i32> = datastore.numbers("CLUSTERS/ID");
             let members = hosts
                 .iter()
                 .filter(|(_, host)| !host.is_offline && clusters.contains(&host.cluster));
@@ -93,7 +88,7 @@ pub(super) async fn list(
 }
 
 impl Pool {
-    fn read(template: Node<'_, '_>) -> Self {
+    fn read(template: Node<'_>) -> Self {
         let options = OPTIONS.map(|(attribute, option)| [option, template.string(attribute)]);
         Self {
             name: pool_or_default(template.string("POOL_NAME")).to_owned(),

@@ -81,7 +81,7 @@ fn local(script: &str) -> Answer {
 #[serde(deny_unknown_fields)]
 struct Case {
     host: String,
-    /// Further elements of the database's only disk, which override those before them.
+    /// Further elements of the database's only disk, which override the usual ones.
     #[serde(default)]
     disk: String,
     #[serde(default)]
@@ -94,8 +94,8 @@ fn each_change_of_a_file_is_named() {
     cases::check(include_str!("files.yaml"), |case: Case| {
         let Case { disk, vm, .. } = &case;
         let vm = Vm::parse(&format!(
-            "<VM><ID>7</ID><STIME>5</STIME><TEMPLATE><DISK><DISK_ID>0</DISK_ID><TARGET>vda</TARGET><TM_MAD>shared</TM_MAD>\
-             <DRIVER>qcow2</DRIVER><SIZE>64</SIZE>{disk}</DISK></TEMPLATE>{vm}</VM>"
+            "<VM><ID>7</ID><STIME>5</STIME><TEMPLATE><DISK>{disk}<DISK_ID>0</DISK_ID><TARGET>vda</TARGET><TM_MAD>shared</TM_MAD>\
+             <DRIVER>qcow2</DRIVER><SIZE>64</SIZE></DISK></TEMPLATE>{vm}</VM>"
         )).unwrap();
         let answer = local(&case.host);
         assert!(

@@ -1,10 +1,9 @@
 //! The devices that a running guest has now, from libvirt's XML.
 
-use roxmltree::Node;
+use one_objects::xml::Node;
 use serde::{Deserialize, Serialize};
 
 use crate::text::{bounded, parse_mac};
-use crate::xml::Path as _;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -35,12 +34,12 @@ pub(crate) struct Interface {
 }
 
 impl Domain {
-    pub(crate) fn read(domain: Node<'_, '_>) -> Self {
+    pub(crate) fn read(domain: Node<'_>) -> Self {
         let drive = |disk| Drive {
             target: attribute(disk, "target", &["dev"]),
             source: attribute(disk, "source", &["file", "dev", "name"]),
             format: attribute(disk, "driver", &["type"]),
-            is_read_only: disk.at("readonly").is_some(),
+            is_read_only: disk.find("readonly").is_some(),
         };
         let interface = |nic| {
             Some(Interface {
@@ -67,9 +66,9 @@ impl Domain {
 }
 
 /// The first of these attributes that a device's element has.
-fn attribute(device: Node<'_, '_>, element: &str, names: &[&str]) -> String {
+fn attribute(device: Node<'_>, element: &str, names: &[&str]) -> String {
     let value = device
-        .at(element)
-        .and_then(|node| names.iter().find_map(|name| node.attribute(*name)));
-    bounded(value.unwrap_or_default())
+        .find(element)
+        .and_then(|node| names.iter().find_map(|name| node.tag_attribute(name)));
+    bounded(&value.unwrap_or_default())
 }

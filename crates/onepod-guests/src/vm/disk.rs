@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use roxmltree::Node;
+use one_objects::xml::Node;
 
 use crate::storage::folder::RAW;
 use crate::text::bounded;
-use crate::xml::Path as _;
 
 /// The transfer drivers whose files in a guest's folder have a known layout.
 const FILE_DRIVERS: [&str; 5] = ["local", "ssh", "shared", "qcow2", "ceph"];
@@ -42,18 +41,18 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    pub(super) fn all(vm: Node<'_, '_>) -> Vec<Self> {
+    pub(super) fn all(vm: Node<'_>) -> Vec<Self> {
         let nodes = vm
             .all("TEMPLATE/DISK")
             .into_iter()
-            .chain(vm.at("TEMPLATE/CONTEXT"));
+            .chain(vm.find("TEMPLATE/CONTEXT"));
         nodes.filter_map(|disk| Self::read(disk, vm)).collect()
     }
 
-    fn read(disk: Node<'_, '_>, vm: Node<'_, '_>) -> Option<Self> {
+    fn read(disk: Node<'_>, vm: Node<'_>) -> Option<Self> {
         let id = disk.number("DISK_ID")?;
         let list = snapshot_list(vm, id);
-        let snapshots = |wanted: &dyn Fn(Node<'_, '_>) -> bool| -> BTreeSet<u32> {
+        let snapshots = |wanted: &dyn Fn(Node<'_>) -> bool| -> BTreeSet<u32> {
             let all = list.iter().flat_map(|list| list.all("SNAPSHOT"));
             all.filter(|snapshot| wanted(*snapshot))
                 .filter_map(|snapshot| snapshot.number("ID"))
@@ -92,23 +91,23 @@ impl Disk {
 
 /// Whether the disk's image is persistent. oned decides `SAVE` for the disk of each image, but keeps a `PERSISTENT` of the machine's
 /// owner (`Image::disk_attribute`).
-pub(crate) fn is_persistent(disk: Node<'_, '_>) -> bool {
+pub(crate) fn is_persistent(disk: Node<'_>) -> bool {
     disk.string("PERSISTENT") == "YES" && disk.string("SAVE") != "NO"
 }
 
 /// The element `SNAPSHOTS` of a disk.
-pub(crate) fn snapshot_list<'a>(vm: Node<'a, 'a>, disk: u32) -> Option<Node<'a, 'a>> {
+pub(crate) fn snapshot_list(vm: Node<'_>, disk: u32) -> Option<Node<'_>> {
     vm.all("SNAPSHOTS")
         .into_iter()
         .find(|list| list.number("DISK_ID") == Some(disk))
 }
 
 /// As in `LibVirtDriverKVM.cc`.
-fn store(disk: Node<'_, '_>, vm: &str) -> Store {
+fn store(disk: Node<'_>, vm: &str) -> Store {
     let [id, source, pool] = ["DISK_ID", "SOURCE", "POOL_NAME"].map(|name| disk.string(name));
     let volume = |name: &str| Store::Volume(bounded(name));
     match (disk.string("DISK_TYPE"), source, disk.string("CLONE")) {
-        _ if disk.has_tag_name("CONTEXT") => Store::Context,
+        _ if disk.name() == "CONTEXT" => Store::Context,
         ("RBD", "", _) => volume(&format!("{}/one-sys-{vm}-{id}", pool_or_default(pool))),
         ("RBD", _, "YES") => volume(&format!("{source}-{vm}-{id}")),
         ("RBD", _, _) => volume(source),
@@ -123,7 +122,7 @@ pub(crate) fn pool_or_default(name: &str) -> &str {
 }
 
 /// The element `DISK` with this id.
-pub(crate) fn element<'a>(vm: Node<'a, 'a>, id: u32) -> Option<Node<'a, 'a>> {
+pub(crate) fn element(vm: Node<'_>, id: u32) -> Option<Node<'_>> {
     vm.all("TEMPLATE/DISK")
         .into_iter()
         .find(|disk| disk.number("DISK_ID") == Some(id))
@@ -135,7 +134,7 @@ fn only_oned_makes_the_image_of_a_disk_persistent() {
         let xml = format!(
             "<VM><TEMPLATE><DISK><DISK_ID>0</DISK_ID><IMAGE_ID>3</IMAGE_ID><PERSISTENT>YES</PERSISTENT><SAVE>{save}</SAVE></DISK></TEMPLATE></VM>"
         );
-        let disks = Disk::all(crate::xml::parse(&xml).unwrap().root_element());
+        let disks = Disk::all(one_objects::xml::Document::parse(&xml).unwrap().root());
         assert_eq!(disks[0].persistent_image, expected, "{save}");
     }
 }

@@ -2,23 +2,21 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Argument, Client, HostStatus};
+use one_objects::host;
+use one_objects::vm::{LcmState, Recovery};
+use one_xmlrpc::{Argument, Client};
 use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use tokio::time::{Instant, sleep};
 
-use super::guests::{BOOT, Guest, Guests, RUNNING, UNKNOWN};
+use super::guests::{Guest, Guests};
 use crate::pool::{self, Member};
 use crate::shell::Shell;
 use crate::{HostState, monitord};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-/// Operations of `one.vm.recover`.
-const SUCCESS: i32 = 1;
-const RETRY: i32 = 2;
 
 const DEFAULT_WINDOW_LENGTH: usize = 7;
 const MAX_WINDOW_LENGTH: usize = 50;
@@ -37,20 +35,20 @@ pub(super) async fn run(
         .filter(|guest| guest.must_be_rescheduled())
         .collect();
     // oned marks the guests as unknown only when the state of their host changes.
-    if waiting.iter().any(|guest| guest.state() == RUNNING)
+    if waiting.iter().any(|guest| guest.state() == LcmState::Running)
         && pool::state(client, host).await? == HostState::Error
     {
-        client.host_status(host, HostStatus::Enabled).await?;
+        client.host_status(host, host::Status::Enabled).await?;
     }
     monitord::report_failure(host, "it was silent, and fencing has powered it off", paths).await?;
     let deadline = Instant::now() + TIMEOUT;
     let (mut results, mut unknown) = (Vec::new(), Vec::new());
     for guest in waiting {
         let found = becomes_unknown(guest, deadline, client).await;
-        results.push((
-            guest.id,
-            found.map(|is_unknown| unknown.extend(is_unknown.then_some(guest.id))),
-        ));
+        if matches!(found, Ok(true)) {
+            unknown.push(guest.id);
+        }
+        results.push((guest.id, found.map(drop)));
     }
     for id in &unknown {
         results.push((*id, reschedule(*id, client).await));
@@ -68,9 +66,9 @@ async fn becomes_unknown(guest: &Guest, deadline: Instant, client: &Client) -> R
             .await?
             .filter(|now| now.history(0, "HID") == guest.history(0, "HID"));
         match now.as_ref().map(Guest::state) {
-            Some(RUNNING) if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
-            Some(RUNNING) => return fail("oned still takes it for running"),
-            state => return Ok(state == Some(UNKNOWN)),
+            Some(LcmState::Running) if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
+            Some(LcmState::Running) => return fail("oned still takes it for running"),
+            state => return Ok(state == Some(LcmState::Unknown)),
         }
     }
 }
@@ -111,12 +109,13 @@ pub(super) async fn resume(guest: &Guest, client: &Client, tools: &Tools) -> Res
     let domains = Shell::new(tools, TIMEOUT)
         .output(Some(guest.history(0, "HOSTNAME")), &list, "")
         .await?;
-    let has_booted = guest.state() == BOOT && domains.lines().any(|name| name == format!("one-{}", guest.id));
+    let has_booted =
+        guest.state() == LcmState::Boot && domains.lines().any(|name| name == format!("one-{}", guest.id));
     tracing::info!("fencing: continuing the interrupted move of VM {}", guest.id);
-    Ok(client
-        .execute(
-            "one.vm.recover",
-            &[guest.id, if has_booted { SUCCESS } else { RETRY }].map(Argument::Int),
-        )
-        .await?)
+    let recovery = if has_booted {
+        Recovery::Success
+    } else {
+        Recovery::Retry
+    };
+    Ok(client.vm_recover(guest.id, recovery).await?)
 }

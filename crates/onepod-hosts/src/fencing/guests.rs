@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use one_objects::vm::LcmState::{self, Boot, LcmInit, PrologMigrateUnknown, Running, Unknown};
 use one_xmlrpc::{Client, Element};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
@@ -10,15 +11,7 @@ use onepod_os::paths::Paths;
 use onepod_status::{ObjectKind, OperationView};
 
 use super::requirements;
-use crate::info;
 use crate::pool::Member;
-
-/// `enum LcmState`, which is 0 unless the virtual machine is active.
-const INACTIVE: &str = "0";
-pub(super) const BOOT: &str = "2";
-pub(super) const RUNNING: &str = "3";
-pub(super) const UNKNOWN: &str = "16";
-const PROLOG_MIGRATE_UNKNOWN: &str = "60";
 
 pub(super) struct Guests {
     pub(super) resident: Vec<Guest>,
@@ -56,7 +49,7 @@ impl Guests {
             guest.clusters = match datastores.entry(guest.history(0, "DS_ID").parse()?) {
                 Entry::Occupied(known) => Option::clone(known.get()),
                 Entry::Vacant(new) => {
-                    let clusters = sharing_clusters(&info(client, "one.datastore.info", *new.key()).await?);
+                    let clusters = sharing_clusters(&client.datastore_document(*new.key()).await?);
                     new.insert(clusters).clone()
                 }
             };
@@ -68,8 +61,8 @@ impl Guests {
             .filter(|operation| operation.object == ObjectKind::Vm)
         {
             let is_on_its_way = |guest: &Guest| {
-                let is_unchanged = [("BOOT", BOOT), ("PROLOG_MIGRATE_UNKNOWN", PROLOG_MIGRATE_UNKNOWN)]
-                    .contains(&(&operation.state, guest.state()));
+                let is_unchanged = matches!(guest.state(), Boot | PrologMigrateUnknown)
+                    && guest.state().name() == Some(&operation.state);
                 is_unchanged
                     && guest.history(1, "HID") == host
                     && guest.history(0, "HID") != host
@@ -126,7 +119,7 @@ impl Guests {
 
 impl Guest {
     pub(super) async fn read(id: i32, client: &Client) -> Result<Option<Self>, one_xmlrpc::Error> {
-        match info(client, "one.vm.info", id).await {
+        match client.vm_document(id).await {
             Err(one_xmlrpc::Error::NoExists(_)) => Ok(None),
             vm => Ok(Some(Self {
                 id,
@@ -137,8 +130,8 @@ impl Guest {
         }
     }
 
-    pub(super) fn state(&self) -> &str {
-        self.vm.text_at("LCM_STATE")
+    pub(super) fn state(&self) -> LcmState {
+        self.vm.number("LCM_STATE").unwrap_or(LcmInit)
     }
 
     /// A value of its last history record, or of an earlier one.
@@ -152,7 +145,7 @@ impl Guest {
     }
 
     pub(super) fn must_be_rescheduled(&self) -> bool {
-        self.obstacle().is_none() && !(self.state() == UNKNOWN && self.vm.text_at("RESCHED") == "1")
+        self.obstacle().is_none() && !(self.state() == Unknown && self.vm.text_at("RESCHED") == "1")
     }
 
     fn is_locked(&self) -> bool {
@@ -161,10 +154,10 @@ impl Guest {
 
     fn obstacle(&self) -> Option<&'static str> {
         match self.state() {
-            INACTIVE => Some("powered off or suspended"),
-            RUNNING | UNKNOWN if self.clusters.is_none() => Some("on local disks"),
-            RUNNING | UNKNOWN if self.is_tied_to_device => Some("with a PCI device"),
-            RUNNING | UNKNOWN => self.is_locked().then_some("locked"),
+            LcmInit => Some("powered off or suspended"),
+            Running | Unknown if self.clusters.is_none() => Some("on local disks"),
+            Running | Unknown if self.is_tied_to_device => Some("with a PCI device"),
+            Running | Unknown => self.is_locked().then_some("locked"),
             _ => Some("in an operation or failed"),
         }
     }

@@ -22,13 +22,7 @@ fields! {
     }
 }
 
-const HOOKS: Pool = Pool {
-    method: "one.hookpool.info",
-    state: None,
-    has_pages: true,
-    element: "HOOK",
-    wanted: field::PATHS,
-};
+const HOOKS: Pool = Pool::hooks(field::PATHS);
 
 #[derive(Debug, Clone)]
 #[non_exhaustive]

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
+use one_objects::vm::LcmState;
 use one_xmlrpc::Client;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 
 use super::Attempt;
-use super::guests::{Guests, RUNNING};
+use super::guests::Guests;
 use super::witnesses::Doubt;
 
 /// monitord can store a report this long after it was sent.
@@ -24,14 +25,14 @@ pub(super) async fn expect_none(
     guests: &Guests,
     client: &Client,
 ) -> Result<(), BoxError> {
-    let mut objects = vec![crate::info(client, "one.host.info", attempt.host).await?];
+    let mut objects = vec![client.host_document(attempt.host).await?];
     for guest in guests
         .resident
         .iter()
-        .filter(|guest| guest.state() == RUNNING)
+        .filter(|guest| guest.state() == LcmState::Running)
         .take(REPORTING_GUESTS)
     {
-        objects.push(crate::info(client, "one.vm.info", guest.id).await?);
+        objects.push(client.vm_document(guest.id).await?);
     }
     let now = Timestamp::now();
     let silence = (now - attempt.silent_since.elapsed() + REPORT_DELAY).as_second()..=now.as_second();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use onepod_database::federation::attribute;
+use one_objects::xml::Document;
 use onepod_database::local_files::{DEFAULT_LOCATION, LOCATION_KEY};
 use onepod_database::rows::{LIVE_VMS, Rows};
 use onepod_os::error::{BoxError, fail};
@@ -24,8 +24,10 @@ pub(super) async fn expect_none(host: &str, shared: &Shared, settings: &Settings
         .select(["oid", "body"], "vm_pool", &condition)
         .await?;
     let collides = |id: i32, body: &str| {
+        let vm = Document::parse(body).ok();
+        let created = vm.as_ref().map(|vm| vm.root().string("STIME"));
         let mut folders = created_there.iter().filter(|(other, _)| *other == id);
-        folders.any(|(_, time)| attribute(body, "STIME") != *time)
+        folders.any(|(_, time)| created != Some(time))
     };
     let colliding = own.iter().filter(|(id, body)| collides(**id, body));
     let colliding: Vec<_> = colliding.map(|(id, _)| id.to_string()).collect();

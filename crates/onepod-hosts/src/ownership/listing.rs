@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use one_objects::host;
 use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
 use onepod_settings::Settings;
 
 use super::{Shared, State, yielded};
-use crate::{HostState, pool};
+use crate::HostState;
 
 const IS_MACHINE: &str = "INSTR(body, '<VM_MAD><![CDATA[dummy]]>') = 0";
 const IS_SHARED: &str = "INSTR(UPPER(body), '<SHARED_HOST><![CDATA[YES]]>') > 0";
@@ -15,9 +16,9 @@ const IS_SHARED: &str = "INSTR(UPPER(body), '<SHARED_HOST><![CDATA[YES]]>') > 0"
 const IS_NEW: &str = "INSTR(body, '<TOTAL_CPU>0<') > 0 AND INSTR(body, '<VMS><ID>') = 0";
 
 /// One query has the state and two flags, as the bits of a number.
-const NEW_BIT: u32 = 1;
-const SHARED_BIT: u32 = 2;
-const STATE_UNIT: u32 = 4;
+const NEW_BIT: i32 = 1;
+const SHARED_BIT: i32 = 2;
+const STATE_UNIT: i32 = 4;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Listed {
@@ -69,10 +70,10 @@ async fn read(rows: Rows<'_>) -> Result<BTreeMap<i32, Listed>, BoxError> {
         format!("CAST(state * {STATE_UNIT} + ({IS_SHARED}) * {SHARED_BIT} + ({IS_NEW}) * {NEW_BIT} AS CHAR)");
     let numbers = rows.select(["oid", &column], "host_pool", "TRUE").await?;
     let listed = |(id, name): (i32, String)| {
-        let number: u32 = numbers.get(&id)?.parse().ok()?;
+        let number: i32 = numbers.get(&id)?.parse().ok()?;
         let host = Listed {
             name,
-            state: pool::state_of(&(number / STATE_UNIT).to_string()),
+            state: host::State::from(number / STATE_UNIT).into(),
             is_shared: number & SHARED_BIT != 0,
             is_new: number & NEW_BIT != 0,
         };

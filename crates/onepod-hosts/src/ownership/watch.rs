@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
-use one_xmlrpc::HostStatus;
+use one_objects::host;
 use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
 use onepod_os::wakeups::{self, BEAT};
@@ -178,7 +178,7 @@ async fn align_states(shared: &Shared, pod: &impl Pod) -> Result<(), BoxError> {
             };
             let stays = !host.is_shared && !state.is_own(*id);
             match (stays, host.state == HostState::Offline) {
-                (true, false) => changes.push((*id, HostStatus::Offline)),
+                (true, false) => changes.push((*id, host::Status::Offline)),
                 (false, true) => changes.push((*id, entry.before.status())),
                 _ => {}
             }

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use one_xmlrpc::HostStatus;
+use one_objects::host;
+use one_objects::xml::Document;
 use onepod_database::clone;
-use onepod_database::federation::attribute;
 use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
 use onepod_os::files::versioned::{self, Versioned};
@@ -51,11 +51,11 @@ impl Service {
         }
     }
 
-    pub(super) fn status(self) -> HostStatus {
+    pub(super) fn status(self) -> host::Status {
         match self {
-            Self::Enabled => HostStatus::Enabled,
-            Self::Disabled => HostStatus::Disabled,
-            Self::Offline => HostStatus::Offline,
+            Self::Enabled => host::Status::Enabled,
+            Self::Disabled => host::Status::Disabled,
+            Self::Offline => host::Status::Offline,
         }
     }
 }
@@ -68,7 +68,7 @@ pub(super) async fn load(rows: Rows<'_>) -> Result<Yielded, BoxError> {
         return Ok(Yielded::default());
     };
     Ok(versioned::parse(
-        &BASE64_STANDARD.decode(attribute(&body, "HOSTS"))?,
+        &BASE64_STANDARD.decode(Document::parse(&body)?.root().text())?,
     )?)
 }
 

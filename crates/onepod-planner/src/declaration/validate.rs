@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use one_objects::image;
 use onepod_settings::table::nearest_of;
 
 use super::references::Reference;
@@ -9,7 +10,6 @@ use super::{Declaration, Problem};
 use crate::attributes::{Item, Vector, get};
 use crate::declared::{Declared, Range, Wanted};
 use crate::overlaps::Overlap;
-use crate::state::IMAGE_TYPES;
 use crate::{Kind, State, acl, ids, overlaps, ranges};
 
 /// The key below an object, and what is wrong with it.
@@ -181,7 +181,8 @@ fn of_kind(kind: Kind, declared: &Declared, findings: &mut Findings) {
             }
         }
         Kind::Image => {
-            if is_other("TYPE", &IMAGE_TYPES) {
+            let types: Vec<_> = image::Type::ALL.iter().filter_map(|kind| kind.name()).collect();
+            if is_other("TYPE", &types) {
                 findings.add(
                     "TYPE",
                     "must be OS, CDROM, DATABLOCK, KERNEL, RAMDISK, CONTEXT or FILESYSTEM",

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::user::ONEADMIN;
+
 use super::{Action, Argument, Call, Change, Difference, Hold, Options, delete, update};
 use crate::attributes::{self, Attributes, Item};
 use crate::declaration::Problem;
 use crate::declared::Declared;
 use crate::secrets::{HIDDEN, looks_secret};
-use crate::state::{DEVICES, Device, ONEADMIN, Object};
+use crate::state::{DEVICES, Device, Object};
 use crate::{Declaration, Kind, State, ids, quotas};
 
 pub(super) struct Draft<'a> {

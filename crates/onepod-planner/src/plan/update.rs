@@ -1,5 +1,6 @@
 //! The calls that make an existing object as it is declared. What is not declared stays, and so does the state of a host.
 
+use one_objects::{MERGE, image, network};
 use onepod_os::format::hexadecimal;
 use sha2::{Digest as _, Sha256};
 
@@ -12,9 +13,6 @@ use crate::{Kind, State, quotas};
 
 /// The attributes of a datastore that say how its files are stored.
 pub(super) const DRIVERS: [&str; 2] = ["DS_MAD", "TM_MAD"];
-
-/// The mode of `update` that keeps other attributes.
-const MERGE: i32 = 1;
 
 /// oned stores these words in upper case.
 const WORDS: [&str; 5] = [
@@ -34,7 +32,7 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
     }
     let wanted = draft.wanted(&object.attributes);
     attributes(draft, object, wanted);
-    if draft.kind == Kind::Network && object.state == states::ERROR {
+    if draft.kind == Kind::Network && network::State::from(object.state) == network::State::Error {
         return failed_network(draft, object);
     }
     if let Some(id) = draft.declared.id.filter(|id| *id != object.id) {
@@ -61,7 +59,6 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
 
 /// A network whose driver has failed at its creation never had a guest. Only a new one runs that driver again, with the corrected values.
 fn failed_network(draft: &mut Draft<'_>, network: &Object) {
-    const DELETE: i32 = 2;
     if std::mem::take(&mut draft.change.calls).is_empty() || !network.ranges.is_empty() {
         let error = draft.declaration.hide_secrets(network.attributes.text("ERROR"));
         return draft.fail(format!(
@@ -69,7 +66,10 @@ fn failed_network(draft: &mut Draft<'_>, network: &Object) {
         ));
     }
     draft.change.action = Action::Retry;
-    draft.call("one.vn.recover", [Int(network.id), Int(DELETE)]);
+    draft.call(
+        "one.vn.recover",
+        [Int(network.id), Int(network::Recovery::Delete.number())],
+    );
 }
 
 /// Refuses a rename onto another object's name. Once the rename is done, somebody may use the earlier name again.
@@ -104,12 +104,12 @@ pub(super) fn is_new_group(group: &Object, state: &State) -> bool {
 
 /// Plans an image whose download runs or has failed. One without `SOURCE` has no file, so deleting it loses nothing.
 fn is_unfinished_image(draft: &mut Draft<'_>, image: &Object) -> bool {
-    let is_locked = states::IMAGE_LOCKED.contains(&image.state);
+    let state = image::State::from(image.state);
     let has_file = !image.attributes.text("SOURCE").is_empty();
     let registered = image.field("REGTIME").parse().unwrap_or(i64::MAX);
-    let failure = match image.state {
-        states::ERROR => draft.declaration.hide_secrets(image.attributes.text("ERROR")),
-        _ if !is_locked || has_file => return false,
+    let failure = match state {
+        image::State::Error => draft.declaration.hide_secrets(image.attributes.text("ERROR")),
+        _ if !state.is_locked() || has_file => return false,
         _ if draft.state.started_at.is_some_and(|started| registered < started) => {
             "a restart has ended its download".to_owned()
         }

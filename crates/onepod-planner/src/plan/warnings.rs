@@ -1,15 +1,15 @@
 //! Objects that are as declared, and still do not do what their declaration suggests.
 
+use one_objects::host;
+use one_objects::user::ONEADMIN;
+
 use crate::access::WILDCARD_ID;
 use crate::attributes::{Item, get};
-use crate::state::{ONEADMIN, Object};
+use crate::state::Object;
 use crate::{Kind, State};
 
 pub(super) mod datastores;
 mod security_groups;
-
-/// `enum HostState` of 7.4.0.
-pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
 
 pub(super) fn of(kind: Kind, object: &Object, state: &State) -> impl Iterator<Item = String> {
     let all = of_kind(kind, object, state)
@@ -59,7 +59,7 @@ fn creates_only_elsewhere(group: &Object, state: &State) -> bool {
 }
 
 pub(super) fn is_unmonitored(host: &Object) -> bool {
-    host.field("HOST_SHARE/TOTAL_CPU") == "0" && !HOST_OFF.contains(&host.state)
+    host.field("HOST_SHARE/TOTAL_CPU") == "0" && !host::State::from(host.state).is_out_of_service()
 }
 
 /// Whether the group and whether all others may use an object.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use one_objects::vm::{LcmState, State};
 use one_xmlrpc::Element;
 use onepod_os::error::BoxError;
 
@@ -27,9 +28,6 @@ const OF_IMAGES: [&str; 4] = [
     "SNAPSHOTS/SNAPSHOT/ID",
     "BACKUP_INCREMENTS/INCREMENT/ID",
 ];
-
-/// RUNNING and UNKNOWN of `enum LcmState`, and POWEROFF of `enum VmState`.
-const ON_ITS_HOST: [[&str; 2]; 3] = [["3", "3"], ["3", "16"], ["8", "0"]];
 
 /// A line for each object.
 pub(super) async fn differences(old: &Tables, new: &Tables) -> Result<Vec<String>, BoxError> {
@@ -65,8 +63,12 @@ async fn fingerprints(tables: &Tables, pool: &str) -> Result<BTreeMap<i32, BTree
 fn fingerprint(object: &Element) -> BTreeSet<String> {
     let mut facts = BTreeSet::new();
     let wanted: &[&str] = if object.name == "VM" {
-        let state = ["STATE", "LCM_STATE"].map(|name| object.text_at(name));
-        facts.extend((!ON_ITS_HOST.contains(&state)).then(|| state.join(" ")));
+        // A guest can power itself off, which changes no disk on the front-end.
+        let is_on_its_host = object.number("STATE") == Some(State::Poweroff)
+            || object.number("LCM_STATE").is_some_and(LcmState::may_be_running);
+        if !is_on_its_host {
+            facts.insert(["STATE", "LCM_STATE"].map(|name| object.text_at(name)).join(" "));
+        }
         &OF_GUESTS
     } else {
         facts.extend(

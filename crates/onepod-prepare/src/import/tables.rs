@@ -74,8 +74,11 @@ impl Tables {
                 )
                 .await?;
             for (id, body) in &page {
-                if let Ok(object) = body.parse() {
-                    visit(*id, &object);
+                match Element::parse(body) {
+                    Ok(object) => visit(*id, &object),
+                    Err(error) => tracing::warn!(
+                        "import: the row {id} of {pool} cannot be read, and is not checked: {error}"
+                    ),
                 }
                 last = *id;
             }

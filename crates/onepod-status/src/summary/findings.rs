@@ -96,6 +96,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
             .into_iter()
             .map(|text| Critical.finding(text)),
     );
+    found.extend(unreadable(report));
     found.extend(guests(&report.guests, report.checks.progress.zombies.clone()));
     found.extend(replication(status));
     found.extend(database(status));
@@ -202,6 +203,22 @@ fn database(status: &Status) -> impl Iterator<Item = Finding> {
 
 fn is_about(reason: &str, service: &str) -> bool {
     reason.split(':').next() == Some(service)
+}
+
+fn unreadable(report: &StatusReport) -> Option<Finding> {
+    let mut objects = report.guests.unreadable.clone();
+    if let Some(object) = &report.inventory.unreadable
+        && !objects.contains(object)
+    {
+        objects.push(object.clone());
+    }
+    Critical.when(
+        !objects.is_empty(),
+        format!(
+            "The database has damaged XML for {}. See docs/troubleshooting.md#an-object-cannot-be-read.",
+            list(&objects)
+        ),
+    )
 }
 
 fn guests(view: &GuestsView, mut zombies: Vec<i32>) -> Vec<Finding> {

@@ -1,10 +1,9 @@
 //! Image datastores and system datastores that do not work together.
 
+use one_objects::datastore;
+
 use crate::state::Object;
 use crate::{Kind, State, ids};
-
-/// `enum DatastoreState` of 7.4.0.
-const DISABLED: i32 = 1;
 
 pub(super) fn lacks_system_datastore(images: &Object, state: &State) -> bool {
     is_for_images(images) && !candidates(images, state).any(|system| fits(images, system))
@@ -27,7 +26,10 @@ pub(in crate::plan) fn mismatches(state: &State, is_declared: impl Fn(&Object) -
     {
         let (right, mut wrong): (Vec<_>, Vec<_>) =
             candidates(images, state).partition(|system| fits(images, system));
-        wrong.retain(|system| system.state != DISABLED && (is_declared(images) || is_declared(system)));
+        wrong.retain(|system| {
+            datastore::State::from(system.state) != datastore::State::Disabled
+                && (is_declared(images) || is_declared(system))
+        });
         if !right.is_empty() && !wrong.is_empty() {
             warnings.push(format!(
                 "{} does not work with {}, which the scheduler can choose, so guests with its images can stay pending. Declare it \

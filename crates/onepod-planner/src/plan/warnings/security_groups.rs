@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::user::ONEADMIN;
+
 use super::{groups_by_vdc, has_tenants, may_use};
-use crate::state::{ONEADMIN, Object};
+use crate::state::Object;
 use crate::{Kind, State, ids};
 
 /// The security group `default`.

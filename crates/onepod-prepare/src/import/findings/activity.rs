@@ -4,8 +4,15 @@ use onepod_os::error::BoxError;
 
 use super::{Survey, named};
 
-/// Pending and cloning, and active without being RUNNING or UNKNOWN.
-const UNSETTLED: &str = "state IN (1, 10) OR (state = 3 AND lcm_state NOT IN (3, 16))";
+/// The condition for the machines that oned would go on with by itself, or that have failed.
+fn unsettled() -> String {
+    format!(
+        "state IN {} OR (state = {} AND lcm_state NOT IN {})",
+        State::sql_list(|state| matches!(state, State::Pending | State::Cloning)),
+        State::Active.number(),
+        LcmState::sql_list(LcmState::may_be_running)
+    )
+}
 
 pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
     let mut findings = Vec::new();
@@ -25,7 +32,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     let busy = survey
         .tables
         .rows()
-        .select(["oid", "''"], "vm_pool", UNSETTLED)
+        .select(["oid", "''"], "vm_pool", &unsettled())
         .await?;
     if !busy.is_empty() {
         findings.push(format!(

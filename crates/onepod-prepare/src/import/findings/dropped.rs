@@ -18,7 +18,7 @@ const DRIVERS: [[&str; 4]; 5] = [
 const WITHOUT_FOLDER: [&str; 4] = ["", "-", "dummy", "qemu"];
 
 /// The migration to 7.0 keeps only OneFlow's services and their templates (`feature_6680_6682`).
-const OTHER_DOCUMENTS: &str = "type NOT IN (100, 101)";
+const OTHER_DOCUMENTS: &str = formatcp!("type NOT IN ({DOCUMENT_TYPE}, {TEMPLATE_DOCUMENT_TYPE})");
 
 pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
     let tables = survey.tables;

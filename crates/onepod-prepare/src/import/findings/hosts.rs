@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use one_objects::host;
 use onepod_hosts::check::visit::{Obstacle, Role, visit};
 use onepod_os::error::BoxError;
 use onepod_os::files;
@@ -18,7 +19,6 @@ const DRY_RUN_TIMEOUT: Duration = Duration::from_mins(2);
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(10);
 
 const SSH_DRIVERS: [&str; 3] = ["kvm", "qemu", "lxc"];
-const OFFLINE: &str = "8";
 
 /// The attributes of a datastore with servers, each with that of their user.
 const SERVERS: [[&str; 2]; 3] = [
@@ -103,7 +103,9 @@ async fn targets(survey: &Survey<'_>) -> Result<BTreeMap<String, Role>, BoxError
     survey
         .tables
         .each("host_pool", |_, host| {
-            if SSH_DRIVERS.contains(&host.text_at("VM_MAD")) && host.text_at("STATE") != OFFLINE {
+            if SSH_DRIVERS.contains(&host.text_at("VM_MAD"))
+                && host.number("STATE") != Some(host::State::Offline)
+            {
                 targets.insert(host.text_at("NAME").to_owned(), Role::Hypervisor);
             }
         })

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use one_objects::host;
 use one_xmlrpc::{Client, Error, Object, Pool, UserRef};
 use onepod_cloud::declared::{self, Source, report};
 use onepod_database::zone;
@@ -21,16 +22,7 @@ use serde_json::{Value, json};
 /// For one request, including name resolution.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-const HOSTS: Pool = Pool {
-    method: "one.hostpool.info",
-    state: None,
-    has_pages: false,
-    element: "HOST",
-    wanted: &["STATE"],
-};
-
-/// The state of a host that reports, so that VMs can be placed on it (`enum HostState`, `include/Host.h`).
-const MONITORED: i32 = 2;
+const HOSTS: Pool = Pool::hosts(&["STATE"]);
 
 pub(super) struct Context {
     pub(super) client: Client,
@@ -85,7 +77,7 @@ impl Check {
                 let mut monitored = 0;
                 let add = |host: &Object| {
                     hosts += 1;
-                    monitored += usize::from(host.parse(0) == Some(MONITORED));
+                    monitored += usize::from(host.parse(0) == Some(host::State::Monitored));
                 };
                 context.client.objects(&HOSTS, add).await.explain(api_reason)?;
                 let count = format::count(hosts, "host", "hosts");
