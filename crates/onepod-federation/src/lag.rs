@@ -7,6 +7,7 @@
 use futures_util::future::try_join;
 use one_xmlrpc::{Client, Error};
 use onepod_database::federation::{NOT_SHARED, SHARED_TABLES};
+use onepod_os::elsewhere::SYNC_SLAVE;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_status::zones::{ZoneState, ZoneView};
@@ -18,8 +19,6 @@ const CHECKSUM_PERIOD: u32 = 4;
 
 /// Each resumption adds a record to the log, so a stalled slave gets one only once in so many comparisons.
 const RESUMPTION_PERIOD: u32 = 4;
-
-const ADVICE: &str = "Run `onepod zone sync` in that zone";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Comparison {
@@ -177,7 +176,7 @@ impl Tracker {
         if !found.is_in_log {
             let reason = format!(
                 "the master's log lacks the last change that the zone has applied: the master was restored from \
-                 an older backup, or the zone was away for too long. {ADVICE}"
+                 an older backup, or the zone was away for too long. Run {SYNC_SLAVE}"
             );
             view(ZoneState::Diverged, reason)
         } else if self.mismatches > 1 {
@@ -185,12 +184,14 @@ impl Tracker {
             let tables = format::list(&self.differing);
             view(
                 ZoneState::Diverged,
-                format!("other content than on the master in {tables}. {ADVICE}"),
+                format!("other content than on the master in {tables}. Run {SYNC_SLAVE}"),
             )
         } else if self.stalls >= RESUMPTION_PERIOD {
-            let reason = "the zone applies no changes. Check that the master can reach the zone's address; if it \
-                          can, run `onepod zone sync` in that zone";
-            view(ZoneState::Behind, reason.to_owned())
+            let reason = format!(
+                "the zone applies no changes. Check that the master can reach the zone's address; if it \
+                          can, run {SYNC_SLAVE}"
+            );
+            view(ZoneState::Behind, reason)
         } else if found.records > 0 || !is_content_equal {
             view(ZoneState::Behind, String::new())
         } else {

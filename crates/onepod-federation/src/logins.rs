@@ -11,6 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::Argument::{Int, Ints, Text};
 use one_xmlrpc::{Client, Credentials, Element, Error, UserRef};
 use onepod_database::federation as local;
+use onepod_os::elsewhere::{LINK, LINK_ON_OWN_MASTER, STATUS_OF_MASTER};
 use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::format::hexadecimal;
 use onepod_os::paths::Paths;
@@ -126,7 +127,7 @@ pub struct Master {
 pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> {
     let address = &link.master;
     let client = Client::new(address.clone(), Credentials::new(LINK_USER, link.token.expose())?);
-    let advice = "Run `onepod zone link NAME --address ADDRESS` on the master again, and apply the Secret that it prints";
+    let advice = format!("Run {LINK} again, and apply the Secret that it prints");
     let user = match client.user_document(UserRef::Caller).await {
         Err(error @ Error::Authentication { .. }) => {
             let message = format!(
@@ -156,7 +157,7 @@ pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> 
         }
     }
     fail(format!(
-        "the master at {address} accepts none of the passwords that it has published: see `onepod status` on the master"
+        "the master at {address} accepts none of the passwords that it has published: see {STATUS_OF_MASTER}"
     ))
 }
 
@@ -204,10 +205,10 @@ pub async fn check_key(settings: &Settings, paths: &Paths) -> Result<(), BoxErro
     {
         return Ok(());
     }
-    fail(
+    fail(format!(
         "ONE_KEY and the link belong to another federation than this zone's database. Nothing was changed. Run \
-         `onepod zone link NAME --address ADDRESS` on this zone's master again, and apply the Secret that it prints",
-    )
+         {LINK_ON_OWN_MASTER} again, and apply the Secret that it prints"
+    ))
 }
 
 fn has_password(user_document: &str, password: &str) -> bool {

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use one_xmlrpc::{Argument, Client, Endpoint, Error};
 use onepod_database::federation::is_same_address;
 use onepod_database::schema::Version;
+use onepod_os::elsewhere::{DELETE_ZONE_AND_LINK, LINK};
 use onepod_os::error::{BoxError, fail};
 use onepod_settings::federation::Link;
 
@@ -174,7 +175,7 @@ pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError>
     found.ok_or_else(|| {
         BoxError::from(format!(
             "the link is outdated: the master has no zone {} with the address {}. Run \
-             `onepod zone link NAME --address ADDRESS` on the master again, and apply the Secret that it prints",
+             {LINK} again, and apply the Secret that it prints",
             link.zone_id, link.zone_address
         ))
     })
@@ -237,8 +238,8 @@ pub fn check_unclaimed(zone: &Zone, installation: &str) -> Result<(), BoxError> 
     }
     fail(format!(
         "zone {id} ({name}) is in use: the installation {joined_by} has joined with this link. Link a zone of \
-         another name. If that installation is lost, restore its backup; without a backup, run `onezone delete \
-         {id}` and `onepod zone link NAME --address ADDRESS` on the master"
+         another name. If that installation is lost, restore its backup; without a backup, run {}",
+        DELETE_ZONE_AND_LINK.fill(&[&id])
     ))
 }
 

@@ -1,6 +1,7 @@
 //! On a slave: leaves the federation.
 
 use one_xmlrpc::Client;
+use onepod_os::elsewhere::DELETE_ZONE;
 use onepod_os::error::{BoxError, explained};
 use onepod_settings::federation::Link;
 
@@ -47,13 +48,15 @@ pub async fn leave(
             if let Some(other) = registry::unregister(&master.client, own, link).await? {
                 front_end.warn(&format!(
                     "the master keeps its zone {id} ({}), because this cloud has not joined as that zone. \
-                     If nothing uses that zone, run `onezone delete {id}` on the master",
-                    other.name
+                     If nothing uses that zone, run {}",
+                    other.name,
+                    DELETE_ZONE.fill(&[&id])
                 ));
             }
         }
         Err(error) => front_end.warn(&format!(
-            "{error}. If the master returns, run `onezone delete {id}` on the master"
+            "{error}. If the master returns, run {}",
+            DELETE_ZONE.fill(&[&id])
         )),
     }
     Ok(())

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use one_xmlrpc::Client;
+use onepod_os::elsewhere::RESTART_MASTER;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_settings::federation::Link;
@@ -102,6 +103,6 @@ async fn expect_equal(master: &Client, own: &Client) -> Result<(), BoxError> {
     };
     fail(format!(
         "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`. If \
-         it can, run `onepod restart oned` on the master"
+         it can, run {RESTART_MASTER}"
     ))
 }

@@ -3,6 +3,7 @@
 use one_xmlrpc::{Client, Credentials, Endpoint};
 use onepod_database::encryption;
 use onepod_database::federation::{self as local, KnownZone};
+use onepod_os::elsewhere::LINK_ON_OWN_MASTER;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -19,11 +20,11 @@ pub(super) async fn check_joinable(
     let is_slave = zones.len() > 1 && local::has_applied_log(settings, paths).await?;
     let is_linked = |zone: &KnownZone| zone.id == link.zone_id && zone.has_address(&link.zone_address);
     if is_slave && !zones.iter().any(is_linked) {
-        return fail(
+        return fail(format!(
             "this database is a slave of a federation that does not have the zone of the link. Nothing was changed. \
-             Run `onepod zone link NAME --address ADDRESS` on this zone's master, with the name and the address \
-             that the zone has now",
-        );
+             Run {LINK_ON_OWN_MASTER}, with the name and the address \
+             that the zone has now"
+        ));
     }
     let own = local::own_objects(settings, paths).await?;
     if !is_slave && !own.is_empty() {

@@ -1,6 +1,7 @@
 //! Compares the role in the settings with the zone that the database is. This module has no side effects.
 
 use onepod_database::federation::Membership;
+use onepod_os::elsewhere::DELETE_ZONE_AND_LINK_AS;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 
@@ -47,8 +48,8 @@ pub(super) fn decide(
         Wanted::Slave(id) if id != zone_id => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
              changed. Use the role and the Secret of zone {zone_id}. If a restored master has forgotten this zone, \
-             and has linked it as zone {id}, run `onezone delete {id}` and \
-             `onepod zone link NAME --address ADDRESS --id {zone_id}` on the master"
+             and has linked it as zone {id}, run {}",
+            DELETE_ZONE_AND_LINK_AS.fill(&[&id, &zone_id])
         )),
         Wanted::NoRole | Wanted::Master if is_slave => fail(format!(
             "this database is the slave {zone_id} of a federation, which cannot have a second master. Nothing was \

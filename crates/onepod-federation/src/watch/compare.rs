@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use one_xmlrpc::Client;
 use onepod_database::rollback_guard;
+use onepod_os::elsewhere::LINK;
 use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files;
 use onepod_os::wakeups::{self, BEAT};
@@ -154,7 +155,7 @@ fn explain_master(error: &BoxError, link: &Link, zones: &[Zone]) -> String {
         return error.to_string();
     }
     format!(
-        "the master has changed its address. Run `onepod zone link NAME --address ADDRESS` on the master \
+        "the master has changed its address. Run {LINK} \
          again, and apply the Secret: {error}"
     )
 }

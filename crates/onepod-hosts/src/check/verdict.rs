@@ -1,5 +1,7 @@
 //! What the facts about a hypervisor mean, and the remedy for each failure. Pure functions.
 
+use onepod_os::elsewhere::FORGET_HOST_KEY;
+
 use super::probe::Facts;
 use super::{Check, FrontEnd, Outcome, Target, Verdict};
 use crate::fencing::witnesses::is_silence;
@@ -159,7 +161,8 @@ pub(super) fn login(error: Option<&str>, name: &str) -> Verdict {
             return failed(
                 "the host key has changed",
                 format!(
-                    "if the host was reinstalled, run `ssh-keygen -R {name}` in this container, or correct ssh.knownHosts"
+                    "if the host was reinstalled, run {}, or correct ssh.knownHosts",
+                    FORGET_HOST_KEY.fill(&[&name])
                 ),
             );
         }

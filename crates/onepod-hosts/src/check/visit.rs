@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use onepod_os::elsewhere::REMOVE_HOST;
 use onepod_os::process::tool::Tools;
 
 use super::probe::Facts;
@@ -46,7 +47,7 @@ impl Obstacle {
             Self::FrontEnd => format!(
                 "The old front-end's machine is also a hypervisor: {names}. A new node package would \
                  replace that front-end, and a copy of its datastores would have the disks of running \
-                 guests. Run `onehost flush NAME` and `onehost delete NAME` on the old machine."
+                 guests. Run {REMOVE_HOST}."
             ),
             Self::Package(version) => format!(
                 "The node package of {names} is {version}, and the drivers need that of their own release. \

@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use super::{mounts, parent};
+use crate::elsewhere::LAYOUT;
 
 /// The bit of a mode that lets the group write.
 const GROUP_WRITE: u32 = 0o020;
@@ -69,7 +70,7 @@ fn ownership_advice(path: &Path) -> Option<String> {
     let shown = directory.display();
     let advice = match mounts::below(directory).first() {
         Some(mount) if mounts::is_inside_mount(directory) => format!(
-            "the container runtime created it as root for the mount at {}. Run `onepod layout` in an init container that \
+            "the container runtime created it as root for the mount at {}. Run {LAYOUT} that \
              has the same volumes without this mount (the chart does so for extraVolumeMounts), or mount all of {shown} \
              instead",
             mount.display()

@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
+use onepod_os::elsewhere::DUMP;
 use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files::{self, FileError, copy, failed};
 use onepod_os::format;
@@ -285,7 +286,7 @@ fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(Pa
     match dumps.len() {
         0 => sqlite.ok_or_else(|| {
             BoxError::from(format!(
-                "{description} has no dump of the database: make one with `onedb backup` on the old machine, and \
+                "{description} has no dump of the database: make one with {DUMP}, and \
                  put it beside var and etc"
             ))
         }),

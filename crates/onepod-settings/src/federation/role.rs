@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use one_xmlrpc::{Endpoint, EndpointError};
+use onepod_os::elsewhere::LINK_PRINTS;
 
 use crate::values::{InvalidValue, invalid};
 use crate::{Secret, Settings};
@@ -101,8 +102,8 @@ pub(crate) fn link(text: &str) -> Result<Link, InvalidValue> {
             token: Secret::new(token),
         })
     };
-    let advice = "Give the value of the key link in the Secret that `onepod zone link` prints on the master.";
-    parse().map_or_else(|| invalid("the value is not a valid link", advice), Ok)
+    let advice = format!("Give the value of the key link in the Secret that {LINK_PRINTS}.");
+    parse().map_or_else(|| invalid("the value is not a valid link", &advice), Ok)
 }
 
 /// A [`Role`] without the settings that belong to it.

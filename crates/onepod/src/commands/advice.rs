@@ -1,27 +1,16 @@
 //! Makes the commands in messages run on the reader's machine, which on Kubernetes reaches the pod only through the plugin.
 //!
-//! A message names a command between backticks, as it runs in the container. If the command belongs to another machine, the rest
-//! of its sentence says so with words of [`ELSEWHERE`]. Data and the log of the pod never come here.
+//! A message names a command between backticks, as it runs in the container. A command for another machine is a clause of
+//! [`elsewhere`], which says where it runs. Data and the log of the pod never come here.
 
 use std::env;
 use std::sync::OnceLock;
 
+use onepod_os::elsewhere::{self, Machine};
+
 use super::terminal::sanitize;
 
 const PLUGIN: &str = "kubectl opennebula";
-
-/// The reader's options select this cloud, in which a command for another one would do harm. Such a command gets a placeholder
-/// for the namespace, or stays as it is where no plugin leads.
-const ELSEWHERE: [(&str, Option<&str>); 5] = [
-    (" on the master", Some("MASTER_NAMESPACE")),
-    (" on this zone's master", Some("MASTER_NAMESPACE")),
-    (" in that zone", Some("ZONE_NAMESPACE")),
-    (" on the old machine", None),
-    (" in an init container", None),
-];
-
-/// These words follow a command of the container whose program is neither onepod's nor OpenNebula's.
-const HERE: &str = " in this container";
 
 /// After these words, a message quotes a program to the end of the line, and in the indented lines below.
 const QUOTED_OUTPUT: &str = "its last line";
@@ -102,12 +91,10 @@ fn sentences(plugin: &str, mut rest: &str) -> String {
         let (before, marked) = rest.split_at(start);
         adapted += before;
         let code = marked.strip_prefix('`').and_then(|code| code.split_once('`'));
-        if let Some((command, after)) = code.filter(|(command, _)| is_command(command)) {
-            adapted.extend(["`", &at_its_place(plugin, command, after), "`"]);
+        if let Some((machine, clause, after)) = elsewhere::split(marked) {
+            adapted += &on_machine(plugin, machine, clause);
             rest = after;
-        } else if let Some((command, after)) =
-            code.and_then(|(command, after)| Some((command, after.strip_prefix(HERE)?)))
-        {
+        } else if let Some((command, after)) = code.filter(|(command, _)| is_command(command)) {
             adapted.extend(["`", &through(plugin, command), "`"]);
             rest = after;
         } else {
@@ -144,13 +131,26 @@ fn is_command(code: &str) -> bool {
     })
 }
 
-/// `after` is the text that follows the command.
-fn at_its_place(plugin: &str, command: &str, after: &str) -> String {
-    let sentence = after.split(". ").next().unwrap_or_default();
-    match ELSEWHERE.iter().find(|(words, _)| sentence.contains(words)) {
-        None => through(plugin, command),
-        Some((_, Some(namespace))) => through(&format!("{PLUGIN} --namespace={namespace}"), command),
-        Some((_, None)) => command.to_owned(),
+/// The reader's options select this cloud, in which a command for another one would do harm. Such a command gets a placeholder
+/// for the namespace, or stays as it is where no plugin leads.
+fn on_machine(plugin: &str, machine: Machine, clause: &str) -> String {
+    let in_namespace = |placeholder: &str| {
+        let other_plugin = format!("{PLUGIN} --namespace={placeholder}");
+        let mut parts: Vec<String> = clause.split('`').map(str::to_owned).collect();
+        for command in parts.iter_mut().skip(1).step_by(2) {
+            *command = through(&other_plugin, command);
+        }
+        parts.join("`")
+    };
+    match machine {
+        Machine::Master => in_namespace("MASTER_NAMESPACE"),
+        Machine::OtherZone => in_namespace("ZONE_NAMESPACE"),
+        // The plugin makes the words about the container needless.
+        Machine::ThisContainer => format!(
+            "`{}`",
+            through(plugin, clause.split('`').nth(1).unwrap_or_default())
+        ),
+        _ => clause.to_owned(),
     }
 }
 
@@ -178,9 +178,9 @@ mod tests {
                 "a.rb:1:in `run': 5\" ä. See `k -n a status`",
             ),
             (
-                "see `onepod status`. Run `onezone delete 100` and `onepod zone link` on the master",
+                "see `onepod status`. Run `onezone delete 100` and `onepod zone link NAME --address ADDRESS` on the master",
                 "see `k -n a status`. Run `kubectl opennebula --namespace=MASTER_NAMESPACE onezone delete 100` and \
-                 `kubectl opennebula --namespace=MASTER_NAMESPACE zone link` on the master",
+                 `kubectl opennebula --namespace=MASTER_NAMESPACE zone link NAME --address ADDRESS` on the master",
             ),
             (
                 "run `ssh-keygen -R a` in this container, or wait",
@@ -211,6 +211,17 @@ mod tests {
         ] {
             assert_eq!(message("k", text), text);
         }
+    }
+
+    #[test]
+    fn the_words_around_a_command_do_not_choose_its_cloud() {
+        assert_eq!(
+            message(
+                "k",
+                "Run `onepod zone sync` here, because the tables differ from those on the master"
+            ),
+            "Run `k zone sync` here, because the tables differ from those on the master"
+        );
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! What would act by itself during a move, or be cut off by it.
 
+use one_objects::vm::{LcmState, State};
+use onepod_os::elsewhere::{HOLD_VM, SAVE_AND_DELETE_HOOK};
 use onepod_os::error::BoxError;
 
 use super::{Survey, named};
@@ -23,8 +25,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
             if is("TEMPLATE/RESOURCE", "HOST") && is("TEMPLATE/STATE", "ERROR") {
                 findings.push(format!(
                     "Hook {id} acts on hosts in the state ERROR, which a healthy host can enter during the move. \
-                     If it fences hosts or moves guests, save `onehook show {id}` and run `onehook delete {id}` \
-                     on the old machine. After the move, follow docs/dead-hosts.md."
+                     If it fences hosts or moves guests, save {}. After the move, follow docs/dead-hosts.md.", SAVE_AND_DELETE_HOOK.fill(&[&id, &id])
                 ));
             }
         })
@@ -37,7 +38,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     if !busy.is_empty() {
         findings.push(format!(
             "Some guests are pending, in an operation or failed: {}. Before the old cloud stops, let \
-             operations end, and run `onevm hold ID` on the old machine for a pending guest.",
+             operations end, and run {HOLD_VM} for a pending guest.",
             named("VM", busy.keys())
         ));
     }

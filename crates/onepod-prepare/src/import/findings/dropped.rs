@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use const_format::formatcp;
+use one_objects::service::{DOCUMENT_TYPE, TEMPLATE_DOCUMENT_TYPE};
+use onepod_os::elsewhere::{IMPORT_WILD_GUEST, SHOW_DOCUMENT};
 use onepod_os::error::BoxError;
 
 use super::{Survey, named};
@@ -26,7 +29,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     let wild = tables.wild_guests().await?;
     if !wild.is_empty() {
         findings.push(format!(
-            "OpenNebula 7 drops the guests of `onehost importvm` on the old machine, which run on without management: {}. To \
+            "OpenNebula 7 drops the guests of {IMPORT_WILD_GUEST}, which run on without management: {}. To \
              keep one in the cloud, make images of its disks with `oneimage create`, and a new guest of \
              those.",
             named("VM", wild)
@@ -40,7 +43,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
         if !documents.is_empty() {
             findings.push(format!(
                 "OpenNebula 7 drops providers, provisions and the documents of addons: {}. Save what you \
-                 need with `onedb show-body document --id ID` on the old machine.",
+                 need with {SHOW_DOCUMENT}.",
                 named("document", documents.keys())
             ));
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
 
 use onepod_database::tables::is_onepods;
+use onepod_os::elsewhere::{DUMP_ONE_DATABASE, DUMP_OR_MYSQLDUMP};
 use onepod_os::format;
 
 use super::reader::{self, Ending, Entry};
@@ -156,8 +157,7 @@ fn choose(databases: &BTreeMap<String, Database>) -> Result<String, CopyError> {
             format::list(&tables)
         ),
         _ => format!(
-            "the dump has several databases of OpenNebula: {}. Dump only the one to import, with `onedb backup` or \
-             `mysqldump NAME` on the old machine; DB_NAME in oned.conf names it",
+            "the dump has several databases of OpenNebula: {}. Dump only the one to import, with {DUMP_ONE_DATABASE}; DB_NAME in oned.conf names it",
             format::list(&candidates)
         ),
     }))
@@ -209,7 +209,7 @@ impl Database {
                     .collect();
                 self.problem.get_or_insert(format!(
                     "line {line} of the dump has a statement that mysqldump does not write, beginning with {word:?}: import an \
-                     unchanged dump, made with `onedb backup` or mysqldump on the old machine"
+                     unchanged dump, made with {DUMP_OR_MYSQLDUMP}"
                 ));
             }
             _ => {}
