@@ -84,7 +84,7 @@ pub(super) fn all_tests() -> String {
 }
 
 const FAULTS: &str = "\
-    test(/^(disks::churn|status_summary::faults)::/) \
+    test(/^(disks::churn|setback::documents|status_summary::faults|vocabulary)::/) \
     | test(=archive::a_clone_leaves_its_original_alone) \
     | test(=cache::a_machine_is_read_once_and_never_stale) \
     | test(=cache::changes_of_a_login_count_at_the_next_call) \

@@ -76,6 +76,7 @@ mod unfinished;
 mod unsteady;
 mod upgrade;
 mod uploads;
+mod vocabulary;
 mod volume;
 mod writes;
 mod zone_roles;

@@ -7,6 +7,7 @@ use crate::advice::PLUGIN;
 use crate::backup_steps::{back_up, configure, lose_everything};
 use crate::prelude::*;
 
+mod documents;
 mod interrupted;
 mod orders;
 mod persistent_copies;
