@@ -5,9 +5,9 @@
 //! database records that a bootstrap has begun on an empty database, and later that everything it creates was seen. Only
 //! a database with this mark is ever emptied, and only while it contains no object of a user.
 
-use super::contents::Contents;
+use crate::contents::Contents;
 
-pub use super::bootstrap_mark::Mark;
+pub use crate::bootstrap_mark::Mark;
 
 /// Objects that a bootstrap creates (7.0.2), by table. Users may delete some of them later.
 const OBJECTS: [(&str, &[i64]); 9] = [

@@ -6,10 +6,17 @@ use one_objects::vm::LcmState;
 use onepod_os::paths::Paths;
 use onepod_settings::{MySql, Settings};
 
+use crate::connection::mysql::MySqlError;
+use crate::connection::query::QueryError;
 use crate::lease::{Guard, LeaseHandle};
-use crate::mysql::MySqlError;
-use crate::query::QueryError;
-use crate::{activity, objects};
+use crate::queries::{activity, objects};
+
+pub use crate::lease as lock;
+pub use crate::lease::handle::LeaseHandle as Proof;
+
+pub mod monitoring {
+    pub use crate::queries::indexes::maintain_indexes;
+}
 
 impl Guard {
     #[doc(hidden)]
@@ -61,9 +68,11 @@ pub struct LocalImage {
     pub source: String,
 }
 
-/// [`crate::local_files::list`] also has the disks of guests.
+/// [`crate::queries::local_files::list`] also has the disks of guests.
 pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalImage>, String> {
-    let images = crate::local_files::images(settings, paths).await?.into_iter();
+    let images = crate::queries::local_files::images(settings, paths)
+        .await?
+        .into_iter();
     Ok(images
         .map(|file| LocalImage {
             id: file.id.to_string(),

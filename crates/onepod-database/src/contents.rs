@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use super::bootstrap_mark::Mark;
-use super::tables::MEMBERSHIP;
-use super::tables::{BOOTSTRAP, MIGRATION, is_own_table};
+use crate::bootstrap_mark::Mark;
+use crate::tables::MEMBERSHIP;
+use crate::tables::{BOOTSTRAP, MIGRATION, is_own_table};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.
 const MAX_ROWS: usize = 64;
@@ -88,7 +88,7 @@ impl Contents {
         Some(&self.rows(MIGRATION).first()?.0)
     }
 
-    /// Whether onepod has given the database a role in a federation: see [`crate::federation::Membership`].
+    /// Whether onepod has given the database a role in a federation: see `queries/membership.rs`.
     pub fn is_zone(&self) -> bool {
         !self.rows("system_attributes").is_empty()
     }

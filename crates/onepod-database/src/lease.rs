@@ -56,6 +56,7 @@ use tokio::sync::watch;
 
 pub mod acquire;
 pub mod drift;
+pub(crate) mod handle;
 mod handover;
 mod holder;
 mod machine;
@@ -69,9 +70,9 @@ mod sql;
 mod token;
 pub mod volume;
 
-pub use crate::lease_handle::LeaseHandle;
 #[doc(hidden)]
-pub use crate::lease_handle::LeaseHandle as Proof;
+pub use crate::compat::Proof;
+pub use handle::LeaseHandle;
 pub use holder::Holder;
 pub use notifier::LeaseState;
 use renew::LeaseKeeper;

@@ -1,6 +1,14 @@
 //! `OpenNebula`'s database: clients for MariaDB and sqlite, what a database contains and which schema it has, and the locks
 //! that keep a second front-end out.
 //!
+//! Each of these layers imports only those before it:
+//!
+//! 1. the files beside this one, which say what a database contains and make no connection;
+//! 2. `connection`;
+//! 3. [`lease`], which keeps a second oned from writing;
+//! 4. [`proxy`], through which every statement of oned passes;
+//! 5. `queries`.
+//!
 //! The stage database decides when to ask, and what follows from an answer.
 
 #![expect(
@@ -12,54 +20,28 @@
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
-pub mod activity;
 pub mod bootstrap;
 mod bootstrap_mark;
-mod cache;
-pub mod charset;
-pub mod clone;
 mod compat;
+mod connection;
 pub mod contents;
-pub mod context_grants;
-pub mod counters;
-mod datastores;
-mod document;
-pub mod dump;
-pub mod encoded_twice;
-pub mod encryption;
-pub mod federation;
-pub mod growth;
-pub mod ids;
-mod indexes;
-pub mod installation;
 pub mod lease;
-mod lease_handle;
-pub mod local_files;
-mod membership;
-pub mod migration;
-pub mod monitoring;
-pub mod mysql;
-pub mod objects;
 pub mod proxy;
-mod query;
-pub mod raft_log;
-pub mod restored;
-pub mod rollback_guard;
-pub mod rows;
+mod queries;
 pub mod schema;
-mod server;
-pub mod showback;
-pub mod sqlite;
 pub mod state;
 pub mod tables;
-mod thread;
-mod tls;
-mod wire;
-pub mod zone;
 
 #[doc(hidden)]
-pub use lease as lock;
-pub use query::QueryError;
+pub use compat::{lock, monitoring};
+pub use connection::query::QueryError;
+pub use connection::{mysql, sqlite};
+pub use queries::indexes::maintain_indexes;
+pub use queries::{
+    activity, charset, clone, context_grants, counters, dump, encoded_twice, encryption, federation, growth,
+    ids, installation, local_files, migration, objects, raft_log, restored, rollback_guard, rows, showback,
+    zone,
+};
 
 /// The database as messages name it.
 pub fn describe(settings: &Settings, paths: &Paths) -> String {

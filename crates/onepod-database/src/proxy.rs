@@ -37,17 +37,18 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
-use super::lease::{LeaseHandle, LeaseState};
-use super::wire::relay::Relay;
-use super::{server, thread};
+use crate::connection::{server, thread};
+use crate::lease::{LeaseHandle, LeaseState};
 
 mod author;
+mod cache;
 mod fail_stop;
 mod insert;
 mod link;
 mod pause;
 mod pending_calls;
 mod pool;
+mod relay;
 mod request;
 mod serve;
 mod socket;
@@ -55,6 +56,7 @@ mod statement;
 
 use fail_stop::FailStop;
 use pause::Pause;
+use relay::Relay;
 
 /// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
 pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";

@@ -1,8 +1,8 @@
 //! What a database is to this image, judged from its contents by the rules of the vendor's `onedb version`. Pure.
 
-use super::bootstrap::{self, Mark};
-use super::contents::{Charsets, Contents};
-use super::schema::Schema;
+use crate::bootstrap::{self, Mark};
+use crate::contents::{Charsets, Contents};
+use crate::schema::Schema;
 
 /// Tables that only `OpenNebula`'s bootstrap creates. One of them is the first, whichever way the bootstrap goes (7.0.2 to
 /// 7.4.0, `src/nebula/SystemDB.cc` and `src/onedb/database_schema.rb`).

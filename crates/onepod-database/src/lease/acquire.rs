@@ -17,7 +17,7 @@ use super::others::{Former, Recognition, Suspects, wait_for_other_clients};
 use super::renew::HeldLease;
 use super::row::{Row, STARTING};
 use super::sql::Lease;
-use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::connection::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// How often a waiting front-end reads a lease that another front-end holds. A planned change of the active
 /// front-end is delayed by up to this time.

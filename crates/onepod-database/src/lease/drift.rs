@@ -14,7 +14,7 @@ use onepod_settings::MySql;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::mysql::code;
+use crate::connection::mysql::code;
 use crate::tables::SETTINGS;
 
 /// The digest of each setting's value, by the name of the setting.

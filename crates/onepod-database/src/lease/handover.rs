@@ -21,9 +21,9 @@ use super::machine::handover::{
 use super::row::Row;
 use super::sql::Lease;
 use super::token::Token;
-use crate::mysql::{self, MySqlError, code};
+use crate::connection::mysql::{self, MySqlError, code};
+use crate::connection::wire::activity::Workload;
 use crate::tables::{HANDOVER, create_handover};
-use crate::wire::activity::Workload;
 
 /// The time limits for a test connection to the database. The standby's limit is shorter than the holder's:
 /// with equal limits, a server that is slow for both could make the standby look healthier.

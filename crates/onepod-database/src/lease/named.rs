@@ -6,7 +6,7 @@ use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Error};
 use onepod_settings::MySql;
 
-use crate::server::{MySqlError, digest};
+use crate::connection::server::{MySqlError, digest};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NamedLock {

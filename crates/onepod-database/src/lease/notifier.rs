@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use tokio::time::{self, Instant};
 
 use super::machine::Tenure;
-use crate::lease_handle::Permit;
+use crate::lease::handle::Permit;
 
 /// Whether the lease allows this front-end to write to the database.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use super::named::NamedLock;
 use super::renew::{HeldLease, RenewError};
 use super::row::Row;
 use super::sessions::{self, IDLE_TIMEOUT, Session};
-use crate::mysql::{self, MySqlError};
+use crate::connection::mysql::{self, MySqlError};
 
 /// How often the new holder lists the sessions of other clients. Killed sessions usually end in milliseconds.
 const SESSIONS_INTERVAL: Duration = Duration::from_millis(50);

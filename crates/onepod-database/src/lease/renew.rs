@@ -18,9 +18,9 @@ use super::notifier::LeaseNotifier;
 pub use super::notifier::LeaseState;
 use super::row::STOPPING;
 use super::sql::{Lease, Renewal};
-use crate::lease_handle::LeaseHandle;
-use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
-use crate::thread;
+use crate::connection::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
+use crate::connection::thread;
+use crate::lease::handle::LeaseHandle;
 
 /// Server errors which mean that the lease's row cannot be written now, although the connection still leads
 /// to the writable server: a dump has locked the tables, a restore has dropped the database, or the disk is

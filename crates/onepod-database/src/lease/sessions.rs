@@ -8,7 +8,7 @@ use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use onepod_settings::MySql;
 
-use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::connection::server::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// A session that has been idle for this long is not a running oned's, but was left by a dead machine or a
 /// person. Even an idle oned queries its database at least every 15 s (`MANAGER_TIMER`).

@@ -12,7 +12,7 @@ use super::holder::Holder;
 use super::machine::Timing;
 use super::row::{MAX_COUNT, PHASES, Row};
 use super::token::Token;
-use crate::mysql::{MySqlError, code};
+use crate::connection::mysql::{MySqlError, code};
 use crate::tables::LEASE;
 
 /// How long a statement on the lease waits for another client's lock, such as the `LOCK TABLES` of a dump.

@@ -26,10 +26,10 @@ use tokio::net::UnixListener;
 
 use super::Supervision;
 use super::pool::Pool;
-use crate::cache::Tables;
+use super::relay::Relay;
+use crate::connection::mysql::{self, MySqlError};
 use crate::lease::LeaseHandle;
-use crate::mysql::{self, MySqlError};
-use crate::wire::relay::Relay;
+use crate::proxy::cache::Tables;
 
 /// The service whose sessions these are.
 pub(super) const SERVICE: &str = "oned";

@@ -15,15 +15,15 @@ use super::fail_stop::{End, FailStop};
 use super::insert;
 use super::pool::{Connection, Profile};
 use super::request::Request;
-use super::statement::{Attempts, Kind, Verdict, is_passing};
-use crate::cache::{Access, Lookup};
-use crate::mysql::{self, MySqlError};
-use crate::server::session_mark;
-use crate::wire::error::{UpstreamError, from_server};
-use crate::wire::handshake::Login;
-use crate::wire::packet::{self, Answer, OK, Packet, QUERY, server_error};
-use crate::wire::session::Session;
-use crate::wire::upstream::{CHUNK_SIZE, Opened};
+use super::statement::{Attempts, StatementKind, Verdict, is_passing};
+use crate::connection::mysql::{self, MySqlError};
+use crate::connection::server::session_mark;
+use crate::connection::wire::error::{UpstreamError, from_server};
+use crate::connection::wire::handshake::Login;
+use crate::connection::wire::packet::{self, Answer, OK, Packet, QUERY, server_error};
+use crate::connection::wire::session::Session;
+use crate::connection::wire::upstream::{CHUNK_SIZE, Opened};
+use crate::proxy::cache::{Access, Lookup};
 
 /// How long a killed session may take to end. It is less than the timeout of the request.
 const KILL_WAIT: Duration = Duration::from_secs(3);
@@ -74,7 +74,7 @@ impl<'a> Link<'a> {
         request: &Request,
         client: &mut (impl AsyncWrite + Unpin),
     ) -> Result<(), End> {
-        let kind = Kind::of(request.payload());
+        let kind = StatementKind::of(request.payload());
         let mut attempts = Attempts::new(kind, request.payload());
         let mut delay = 0;
         let cache = &self.shared.relay.cache;
@@ -120,7 +120,7 @@ impl<'a> Link<'a> {
                     return Ok(());
                 }
                 (_, Err(error)) => {
-                    self.is_in_doubt = kind == Kind::Write
+                    self.is_in_doubt = kind == StatementKind::Write
                         && attempts.author() == Author::Oned
                         && !is_closed_by_server(&error);
                     error.into()
@@ -152,9 +152,9 @@ impl<'a> Link<'a> {
         Some(self.shared.relay.cache.look_up(table, source, key))
     }
 
-    fn remember(&mut self, kind: Kind, request: &Request, connection: &mut Connection) {
-        self.has_transaction |= kind == Kind::Transaction;
-        if kind == Kind::Setting {
+    fn remember(&mut self, kind: StatementKind, request: &Request, connection: &mut Connection) {
+        self.has_transaction |= kind == StatementKind::Transaction;
+        if kind == StatementKind::Setting {
             let settings = &mut self.profile.settings;
             settings.retain(|setting| setting != request.payload());
             settings.push(request.payload().to_vec());
@@ -179,7 +179,7 @@ impl<'a> Link<'a> {
     }
 
     /// A connection on which a statement of this kind may be sent now.
-    async fn usable(&mut self, kind: Kind) -> Result<Connection, End> {
+    async fn usable(&mut self, kind: StatementKind) -> Result<Connection, End> {
         let lease_handle = &self.shared.lease_handle;
         loop {
             // Other sessions may read while a write waits, so it waits without a connection.

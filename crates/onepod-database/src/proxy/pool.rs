@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::wire::handshake::Login;
-use crate::wire::session::Session;
+use crate::connection::wire::handshake::Login;
+use crate::connection::wire::session::Session;
 
 /// What a statement can depend on in its connection.
 #[derive(Debug, Clone)]

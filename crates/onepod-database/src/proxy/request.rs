@@ -4,10 +4,10 @@ use std::io;
 
 use tokio::io::{AsyncRead, AsyncWriteExt as _};
 
-use super::statement::Kind;
-use crate::mysql::code;
-use crate::wire::packet::{self, Answer, Packet, error_packet, read};
-use crate::wire::session::Session;
+use super::statement::StatementKind;
+use crate::connection::mysql::code;
+use crate::connection::wire::packet::{self, Answer, Packet, error_packet, read};
+use crate::connection::wire::session::Session;
 
 /// All packets of a command, as they are sent.
 pub(super) struct Request {
@@ -40,7 +40,7 @@ impl Request {
     }
 
     /// Returns the first packet of the answer. For a lookup it returns all.
-    pub(super) async fn send(&self, session: &mut Session, kind: Kind) -> io::Result<Vec<Packet>> {
+    pub(super) async fn send(&self, session: &mut Session, kind: StatementKind) -> io::Result<Vec<Packet>> {
         if self.payload().len() >= session.max_request {
             // The server would close the connection, possibly before its error can be read.
             let text = "Got a packet bigger than 'max_allowed_packet' bytes";

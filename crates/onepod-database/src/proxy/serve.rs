@@ -11,9 +11,9 @@ use super::fail_stop::{End, FailStop};
 use super::link::Link;
 use super::request::Request;
 use super::socket::Socket;
-use crate::wire::packet::{QUIT, read};
-use crate::wire::relay::{accept, greet};
-use crate::wire::upstream::{BUFFER_SIZE, Opened};
+use crate::connection::wire::client::{accept, greet};
+use crate::connection::wire::packet::{QUIT, read};
+use crate::connection::wire::upstream::{BUFFER_SIZE, Opened};
 
 impl FailStop {
     pub(super) async fn serve(self: Arc<Self>, pid: Pid, client: UnixStream) {

@@ -3,8 +3,8 @@
 use mysql_async::ServerError;
 
 use super::author::Author;
-use crate::mysql::code;
-use crate::wire::packet::{INIT_DB, QUERY};
+use crate::connection::mysql::code;
+use crate::connection::wire::packet::{INIT_DB, QUERY};
 
 /// The only errors of a write that reach oned: those that a user's values or oneadmin's columns can cause. With any other, oned
 /// would acknowledge a write that the server could have stored. These are the classes of SQLSTATE for cardinality, data and constraints.
@@ -57,7 +57,7 @@ const ACCESS_ERRORS: [u16; 3] = [1044, 1142, 1143];
 const MAX_ATTEMPTS: u32 = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum StatementKind {
     /// A list, whose failure oned reports to its client, or a question to the server itself.
     Read,
     /// A read whose failure oned takes for a missing row, and then writes. In 7.4.0 it resets the counter of ids (`PoolSQL::allocate`,
@@ -77,7 +77,7 @@ pub(super) enum Kind {
     Other,
 }
 
-impl Kind {
+impl StatementKind {
     pub(super) fn of(payload: &[u8]) -> Self {
         let text = match payload {
             [QUERY, text @ ..] => text.trim_ascii_start(),
@@ -138,7 +138,7 @@ pub(super) enum Verdict {
 /// The failures of one statement.
 #[derive(Debug)]
 pub(super) struct Attempts<'a> {
-    kind: Kind,
+    kind: StatementKind,
     statement: &'a [u8],
     failed: u32,
     /// Failures that count toward the limit.
@@ -146,7 +146,7 @@ pub(super) struct Attempts<'a> {
 }
 
 impl<'a> Attempts<'a> {
-    pub(super) fn new(kind: Kind, payload: &'a [u8]) -> Self {
+    pub(super) fn new(kind: StatementKind, payload: &'a [u8]) -> Self {
         Self {
             kind,
             statement: payload.get(1..).unwrap_or_default(),
@@ -169,17 +169,26 @@ impl<'a> Attempts<'a> {
         self.failed = self.failed.saturating_add(1);
         let is_passing = error.is_none_or(is_passing);
         match (self.kind, error) {
-            (Kind::Write | Kind::Schema | Kind::Lookup | Kind::Search, _) if is_passing => Verdict::Repeat,
-            (Kind::Write | Kind::Lookup, _) if self.author() == Author::Administrator => Verdict::Report,
-            (Kind::Write, Some(error)) if error.code == code::DUPLICATE_ENTRY && self.failed > 1 => {
+            (
+                StatementKind::Write | StatementKind::Schema | StatementKind::Lookup | StatementKind::Search,
+                _,
+            ) if is_passing => Verdict::Repeat,
+            (StatementKind::Write | StatementKind::Lookup, _) if self.author() == Author::Administrator => {
+                Verdict::Report
+            }
+            (StatementKind::Write, Some(error)) if error.code == code::DUPLICATE_ENTRY && self.failed > 1 => {
                 Verdict::ReadBack
             }
-            (Kind::Write | Kind::Lookup, Some(error)) if is_about_values(error) => Verdict::Report,
-            (Kind::Lookup, Some(error)) if is_about_statement(error) => Verdict::Report,
-            (Kind::Write | Kind::Lookup, _) => self.repeat_or(Verdict::Kill),
+            (StatementKind::Write | StatementKind::Lookup, Some(error)) if is_about_values(error) => {
+                Verdict::Report
+            }
+            (StatementKind::Lookup, Some(error)) if is_about_statement(error) => Verdict::Report,
+            (StatementKind::Write | StatementKind::Lookup, _) => self.repeat_or(Verdict::Kill),
             // Users choose the filters of lists and the names of searches, so neither may end oned.
-            (Kind::Search, Some(error)) if !is_about_values(error) => self.repeat_or(Verdict::Report),
-            (kind, _) if is_passing && kind != Kind::Other => self.repeat_or(Verdict::Report),
+            (StatementKind::Search, Some(error)) if !is_about_values(error) => {
+                self.repeat_or(Verdict::Report)
+            }
+            (kind, _) if is_passing && kind != StatementKind::Other => self.repeat_or(Verdict::Report),
             _ => Verdict::Report,
         }
     }
@@ -214,7 +223,7 @@ mod tests {
     /// Fails with each of the errors in turn, and then with the last one for ever; 0 is no answer. `None` if it is repeated for ever.
     fn outcome(statement: &str, errors: &[(u16, &str)]) -> Option<Verdict> {
         let payload = [&[QUERY], statement.as_bytes()].concat();
-        let mut attempts = Attempts::new(Kind::of(&payload), &payload);
+        let mut attempts = Attempts::new(StatementKind::of(&payload), &payload);
         let errors = errors
             .iter()
             .chain(std::iter::repeat_n(errors.last().unwrap(), 20));

@@ -8,7 +8,7 @@ use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, showback, uploads};
 use onepod_database::proxy::Traffic;
-use onepod_database::{counters, growth, monitoring};
+use onepod_database::{counters, growth};
 use onepod_os::error::BoxError;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
@@ -248,7 +248,7 @@ async fn report_missing_drivers(cx: Arc<Context>) {
 
 async fn maintain_indexes(cx: Arc<Context>) {
     if cx.is_ready().await {
-        monitoring::maintain_indexes(&cx.settings).await;
+        onepod_database::maintain_indexes(&cx.settings).await;
     }
 }
 
