@@ -4,7 +4,12 @@ use onepod_settings::Restore;
 
 use crate::create::{Backups, Origin};
 use crate::error::{BackupError, convert_to_other};
+pub use crate::installation::requests::RequestState as Standing;
 use crate::installation::requests::{RequestState, Requests};
+pub use crate::installation::restore_marker::RestoreMarker as Record;
+pub use crate::installation::store::{Stored as Memory, load as recall, save as store};
+pub use crate::repository::select::Requester as Reader;
+pub use crate::restore::RestoreReport as Findings;
 pub use crate::{
     create::status as report,
     installation::{replacement, requests, restore_marker as record, store as memory},

@@ -27,10 +27,10 @@ mod restore_report;
 pub mod secrets;
 pub(crate) mod volume;
 
+#[doc(hidden)]
+pub use crate::compat::Findings;
 use decision::{Content, Facts, Plan};
 pub use restore_report::RestoreReport;
-#[doc(hidden)]
-pub use restore_report::RestoreReport as Findings;
 use volume::{Existing, Staged};
 
 /// A backup that is validated and fetched, and ready to be restored. The front-end's data is still unchanged.

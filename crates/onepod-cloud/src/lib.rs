@@ -7,6 +7,7 @@
 )]
 
 pub mod checks;
+mod compat;
 pub mod datastores;
 pub mod declared;
 pub mod exporter;
@@ -24,11 +25,5 @@ pub mod settle;
 pub mod showback;
 pub mod uploads;
 
-/// Aliases of items in `onepod_hosts`.
 #[doc(hidden)]
-pub mod hosts {
-    pub use onepod_hosts::{
-        API_TIMEOUT, Driver, Host, HostName, HostState, NO_ADDRESS, check, drivers, join, register,
-        registered, sync,
-    };
-}
+pub use compat::hosts;

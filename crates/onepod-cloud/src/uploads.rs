@@ -21,6 +21,9 @@ pub mod new_image;
 mod packing;
 pub mod receive;
 
+#[doc(hidden)]
+pub use crate::compat::clean;
+
 /// An upload that has not become an image stays this long after its last change.
 const ABANDONED_AFTER: SignedDuration = SignedDuration::from_hours(24);
 
@@ -84,12 +87,6 @@ impl Upload {
             Usage::Unused | Usage::Needed => None,
         }
     }
-}
-
-#[doc(hidden)]
-pub async fn clean(oned: &Endpoint, paths: &Paths) -> Result<(), String> {
-    let removed = remove_unused(oned, paths).await;
-    removed.map_err(|error| error.to_string())
 }
 
 pub async fn remove_unused(oned: &Endpoint, paths: &Paths) -> Result<(), BoxError> {

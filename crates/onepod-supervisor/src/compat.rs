@@ -1,6 +1,8 @@
 //! Items that only callers of earlier releases use.
 
-use crate::services::builtin::{Builtins, Call, Trigger};
+use std::pin::Pin;
+
+use crate::services::builtin::{Builtins, Trigger};
 
 impl Builtins {
     #[doc(hidden)]
@@ -14,3 +16,5 @@ impl Builtins {
         self
     }
 }
+
+pub type Call = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;

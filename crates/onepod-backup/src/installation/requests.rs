@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 #[doc(hidden)]
-pub use RequestState as Standing;
+pub use crate::compat::Standing;
 
 /// A handled request to restore or to start empty is stored as this many hex digits of its SHA-256 digest.
 const LENGTH: usize = 16;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::BackupError;
 
 #[doc(hidden)]
-pub use RestoreMarker as Record;
+pub use crate::compat::Record;
 
 /// Describes the last restore or import on this volume, so that a start can tell whether it was interrupted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -16,7 +16,7 @@ use crate::installation::{self, Installation};
 use crate::repository::list::EARLIER;
 
 #[doc(hidden)]
-pub use {Stored as Memory, load as recall, save as store};
+pub use crate::compat::{Memory, recall, store};
 
 #[derive(Debug)]
 pub struct Stored {
@@ -34,12 +34,12 @@ pub struct Stored {
 /// interrupted restore or import. If an older onepod has stored no identity, one is created when a finished
 /// restore or OpenNebula's login files show that a cloud has existed.
 pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupError> {
-    let kept: Option<Installation> = versioned::load(&paths.installation())?;
-    let stored = in_database(settings).await?;
+    let of_volume: Option<Installation> = versioned::load(&paths.installation())?;
+    let of_database = in_database(settings).await?;
     let marker = RestoreMarker::load(paths)?;
     let mut notes = Vec::new();
-    let is_used = kept.is_some() || has_service_files(paths);
-    if stored.is_some() && !is_used && settings.backup().is_some() && !settings.has_own_volume() {
+    let is_volume_new = of_volume.is_none() && !has_service_files(paths);
+    if of_database.is_some() && is_volume_new && settings.backup().is_some() && !settings.has_own_volume() {
         notes.push(
             "the database is in use, but the volume is new: your drivers and other files are missing. To restore them and keep the \
              database, set ONEPOD_RESTORE_SNAPSHOT=latest and ONEPOD_RESTORE_VOLUME_ONLY=yes (Helm: restore.snapshot, \
@@ -47,45 +47,58 @@ pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupEr
                 .to_owned(),
         );
     }
-    let over = stored.as_ref().filter(|stored| stored.loading.is_none());
-    let is_superseded =
-        |marker: &RestoreMarker| over.is_some_and(|over| over.attempts.contains(&marker.attempt));
-    let loading = stored.as_ref().and_then(|stored| stored.loading.as_deref());
-    let unfinished = marker
-        .clone()
-        .filter(|marker| !marker.complete && !is_superseded(marker))
-        .or_else(|| loading.map(|what| RestoreMarker::of_other_volume(what, settings, paths)));
-    let mut found = match (stored, kept) {
-        (Some(mut stored), Some(kept)) => {
-            stored.requests.extend(&kept.requests);
-            Some(stored)
+    let unfinished = unfinished_restore(marker.as_ref(), of_database.as_ref(), settings, paths);
+    let mut installation = match (of_database, of_volume) {
+        (Some(mut of_database), Some(of_volume)) => {
+            of_database.requests.extend(&of_volume.requests);
+            Some(of_database)
         }
-        (Some(one), None) | (None, Some(one)) => Some(one),
+        (Some(only), None) | (None, Some(only)) => Some(only),
         (None, None) => without_record(marker.as_ref(), settings, paths).await,
     };
-    if let Some(found) = &mut found {
-        found.loading = None;
+    if let Some(installation) = &mut installation {
+        installation.loading = None;
         if let Some(marker) = marker.filter(|marker| marker.complete) {
-            found.requests.add_token(&marker.token);
+            installation.requests.add_token(&marker.token);
         }
-    }
-    let installation = found.map(|found| {
-        let named = found.clone().named(settings.installation_name(), installation::new_id());
-        if named.id != found.id {
+        let before = installation.clone();
+        *installation = before
+            .clone()
+            .named(settings.installation_name(), installation::new_id());
+        if installation.id != before.id {
             notes.push(format!(
                 "this cloud was installation {} at {}. If it has moved here, `onepod backup adopt {0}` takes over its backups. If it \
                  is a copy, stop it, and restore a backup as a clone instead",
-                found.id,
-                found.name.unwrap_or_default()
+                before.id,
+                before.name.unwrap_or_default()
             ));
         }
-        named
-    });
+    }
     Ok(Stored {
         installation,
         unfinished,
         notes,
     })
+}
+
+/// The restore or import that was interrupted: by this volume's marker, or else by what another volume has noted in the database.
+fn unfinished_restore(
+    marker: Option<&RestoreMarker>,
+    of_database: Option<&Installation>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Option<RestoreMarker> {
+    if let Some(marker) = marker.filter(|marker| !marker.complete) {
+        // Another front-end may have completed the same attempt.
+        let has_ended = of_database.is_some_and(|installation| {
+            installation.loading.is_none() && installation.attempts.contains(&marker.attempt)
+        });
+        if !has_ended {
+            return Some(marker.clone());
+        }
+    }
+    let loading = of_database?.loading.as_deref()?;
+    Some(RestoreMarker::of_other_volume(loading, settings, paths))
 }
 
 /// Refuses to restore a clone (a copy of a running cloud) into the database of a cloud that runs elsewhere.

@@ -9,7 +9,7 @@ use crate::installation::Installation;
 use crate::repository::list::Entry;
 
 #[doc(hidden)]
-pub use Requester as Reader;
+pub use crate::compat::Reader;
 
 /// What is known about the front-end or command that asks for a backup. Unknown facts are `None`.
 #[derive(Debug, Clone, Copy, Default)]

@@ -19,7 +19,7 @@ pub const EXPECT_NO_DATABASE_WORK: &str = "expect-no-database-work";
 type Running = Pin<Box<dyn Future<Output = Result<(), BoxError>> + Send>>;
 
 #[doc(hidden)]
-pub type Call = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
+pub use crate::compat::Call;
 
 /// Why a unit runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
