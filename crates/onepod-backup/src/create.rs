@@ -141,7 +141,9 @@ impl Backups {
             manifest.cloud, manifest.dump, manifest.release
         )];
         tags.extend(crate::installation::tags_of(&installation));
-        tags.extend(is_manual.then(|| MANUAL_TAG.to_owned()));
+        if is_manual {
+            tags.push(MANUAL_TAG.to_owned());
+        }
         if !installation.is_clone {
             tags.push(used_ids::tag(&settings, &self.paths).await?);
         }

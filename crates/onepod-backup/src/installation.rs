@@ -197,7 +197,9 @@ impl Installation {
 pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
     let mut tags = vec![format!("installation={}", installation.id)];
     tags.extend(installation.name.iter().map(|name| format!("name={name}")));
-    tags.extend(installation.is_clone.then(|| CLONE_TAG.to_owned()));
+    if installation.is_clone {
+        tags.push(CLONE_TAG.to_owned());
+    }
     let adopted = installation.adopted.iter();
     tags.extend(adopted.map(|(id, until)| format!("adopted={id}:{until}")));
     tags.extend(

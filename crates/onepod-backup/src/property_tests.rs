@@ -339,7 +339,9 @@ impl World {
             .map(str::to_owned)
             .to_vec();
         tags.extend(crate::installation::tags_of(&installation));
-        tags.extend(is_manual.then(|| list::MANUAL_TAG.to_owned()));
+        if is_manual {
+            tags.push(list::MANUAL_TAG.to_owned());
+        }
         own.written.insert(id.clone());
         self.objects.insert(id.clone(), own.objects.clone());
         self.backups.push(

@@ -23,7 +23,7 @@ use onepod_settings::federation::{self, GRPC_BRIDGE};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::net::{TcpListener, TcpStream};
 
-use self::message::{Field, Kind};
+use self::message::{Field, FieldType};
 
 mod message;
 mod methods;
@@ -133,7 +133,7 @@ async fn forward(request: Request<RecvStream>, paths: &Paths) -> Result<Vec<u8>,
     };
     let frame = receive(body).await?;
     let (method, parameters) = methods::find(path).ok_or_else(unknown)?;
-    let fields = message::read(&frame, &[&[Kind::Text], parameters].concat());
+    let fields = message::read(&frame, &[&[FieldType::Text], parameters].concat());
     let Some([Field::Text(session), fields @ ..]) = fields.as_deref() else {
         return Err(unknown());
     };

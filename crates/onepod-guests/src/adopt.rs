@@ -13,7 +13,7 @@ use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, Explain as _, fail};
 
 use crate::compare::judge::{has_booted_since, is_in_place};
-use crate::difference::{Difference, Kind};
+use crate::difference::{Difference, DifferenceKind};
 use crate::examine::{self, Findings};
 use crate::front_end::among;
 use crate::guest::Guest;
@@ -151,7 +151,7 @@ async fn plan(
     let own = front_end
         .body(VMS, id)
         .await?
-        .filter(|_| difference.kind != Kind::Unknown);
+        .filter(|_| difference.kind != DifferenceKind::Unknown);
     // A shared folder does not show whether its guest is undeployed, or on which host it is powered off.
     if let Some(vm) = own.as_deref().map(Vm::parse).transpose()?
         && is_in_place(&guest, &vm)

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
-use crate::difference::{Difference, Kind};
-use crate::guest::{Guest, Place};
+use crate::difference::{Difference, DifferenceKind};
+use crate::guest::{Guest, Whereabouts};
 use crate::record::Record;
 use crate::storage::folder::Folder;
 use crate::vm::Vm;
@@ -37,7 +37,7 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
     record.unverified.clear();
     let earlier = mem::take(&mut record.differences).into_iter();
     let mut changed: BTreeMap<i32, Difference> = earlier
-        .filter(|difference| difference.kind == Kind::Changed)
+        .filter(|difference| difference.kind == DifferenceKind::Changed)
         .map(|difference| (difference.guest.id, difference))
         .collect();
     let mut open = BTreeSet::new();
@@ -47,9 +47,13 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
         keep_likeliest(&mut seen, vm);
         let verdict = match (vm, seen.first()) {
             (Some(vm), best) => judge(vm, best, record),
-            (None, Some(_)) if is_unreadable => Verdict::Differs(Kind::Changed, vec![DAMAGED.to_owned()]),
+            (None, Some(_)) if is_unreadable => {
+                Verdict::Differs(DifferenceKind::Changed, vec![DAMAGED.to_owned()])
+            }
             (None, None) if is_unreadable => Verdict::Unverified,
-            (None, Some(best)) if is_unknown(best, known) => Verdict::Differs(Kind::Unknown, Vec::new()),
+            (None, Some(best)) if is_unknown(best, known) => {
+                Verdict::Differs(DifferenceKind::Unknown, Vec::new())
+            }
             (None, _) => continue,
         };
         match verdict {
@@ -60,7 +64,7 @@ pub(crate) fn update(record: &mut Record, known: &Known) {
             Verdict::Offline => {}
             Verdict::Differs(kind, reasons) => record.differences.push(Difference {
                 kind,
-                guest: describe(seen.first().filter(|_| kind != Kind::Missing), vm),
+                guest: describe(seen.first().filter(|_| kind != DifferenceKind::Missing), vm),
                 expected: vm.map(|vm| vm.guest.place.clone()).unwrap_or_default(),
                 reasons,
             }),
@@ -111,8 +115,8 @@ fn is_unknown(seen: &Guest, known: &Known) -> bool {
 /// Puts the likeliest sighting first. A domain counts more than a folder, and a later folder more than a leftover. Of two domains, the
 /// unexpected one matters. A move that was cut off has left a whole folder and a smaller one.
 fn keep_likeliest(seen: &mut Vec<Guest>, vm: Option<&Vm>) {
-    if seen.iter().any(|guest| guest.place != Place::Nowhere) {
-        seen.retain(|guest| guest.place != Place::Nowhere);
+    if seen.iter().any(|guest| guest.place != Whereabouts::Nowhere) {
+        seen.retain(|guest| guest.place != Whereabouts::Nowhere);
     }
     let is_at_rest = vm.is_some_and(|vm| vm.operation.is_none());
     seen.sort_by_cached_key(|guest| {

@@ -13,7 +13,7 @@ use onepod_os::format;
 
 use crate::compare::{self, Known};
 use crate::front_end::{Host, among};
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::record::Record;
 use crate::scan::{Answers, Listings, Question, Timeouts};
 use crate::storage::volumes;
@@ -40,7 +40,7 @@ const MAX_REMARKS_OF_PLACE: usize = 20;
 pub(crate) struct Findings {
     pub(crate) evidence: Evidence,
     /// The `vm.xml` of the wanted guests, for each place that has answered.
-    pub(crate) documents: BTreeMap<Place, BTreeMap<(i32, i32), String>>,
+    pub(crate) documents: BTreeMap<Whereabouts, BTreeMap<(i32, i32), String>>,
 }
 
 /// The first examination of a database that was set back. Returns the ids in use. oned must not run.
@@ -78,9 +78,9 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
     );
     let places = hosts
         .into_keys()
-        .map(Place::Host)
+        .map(Whereabouts::Host)
         .chain(traces::datastores_aside(paths))
-        .chain([Place::FrontEnd])
+        .chain([Whereabouts::FrontEnd])
         .collect();
     let mut evidence = ask(&mut record, places, &[], START_TIMEOUTS, front_end)
         .await?
@@ -150,7 +150,7 @@ pub(crate) async fn repeat(
     wanted: &[i32],
     front_end: FrontEnd<'_>,
 ) -> Result<Findings, BoxError> {
-    let mut places: BTreeSet<Place> = front_end
+    let mut places: BTreeSet<Whereabouts> = front_end
         .vms(&record.unconfirmed)
         .await?
         .into_values()
@@ -159,13 +159,13 @@ pub(crate) async fn repeat(
     // No sighting of a dismissed guest was kept.
     let asks_all = wanted.iter().any(|id| record.difference(*id).is_err());
     if asks_all || !record.differences.is_empty() {
-        places.insert(Place::FrontEnd);
+        places.insert(Whereabouts::FrontEnd);
     }
     for (name, host) in front_end.hosts().await? {
         if host.is_offline {
-            places.remove(&Place::Host(name));
+            places.remove(&Whereabouts::Host(name));
         } else if asks_all || !record.examined.contains(&name) {
-            places.insert(Place::Host(name));
+            places.insert(Whereabouts::Host(name));
         }
     }
     let findings = ask(record, places, wanted, TIMEOUTS, front_end).await?;
@@ -176,7 +176,7 @@ pub(crate) async fn repeat(
 /// Asks these places, and those in which the record has a guest.
 async fn ask(
     record: &mut Record,
-    mut places: BTreeSet<Place>,
+    mut places: BTreeSet<Whereabouts>,
     wanted: &[i32],
     timeouts: Timeouts,
     front_end: FrontEnd<'_>,
@@ -188,9 +188,9 @@ async fn ask(
             .host_names(front_end)
             .await?
             .into_iter()
-            .map(Place::Host),
+            .map(Whereabouts::Host),
     );
-    places.remove(&Place::Nowhere);
+    places.remove(&Whereabouts::Nowhere);
     if places.is_empty() {
         record.silent.clear();
         return Ok(Findings::default());
@@ -210,7 +210,7 @@ async fn ask(
     )
     .await?;
     let own_files = answers
-        .get(&Place::FrontEnd)
+        .get(&Whereabouts::FrontEnd)
         .and_then(|answer| answer.as_ref().ok());
     let pools: Vec<_> = listings.values().flatten().collect();
     images::raise_sizes(own_files.map_or(&[], |answer| &answer.images), &pools, front_end).await?;

@@ -13,7 +13,7 @@ use crate::storage::volumes;
 use crate::text::{bounded, format_mac, parse_mac};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Place {
+pub(crate) enum Whereabouts {
     /// Not deployed, or known only from its deployment file.
     #[default]
     Nowhere,
@@ -23,7 +23,7 @@ pub(crate) enum Place {
     Host(String),
 }
 
-impl Place {
+impl Whereabouts {
     pub(crate) fn host(&self) -> Option<&str> {
         match self {
             Self::Host(name) => Some(name),
@@ -32,7 +32,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Whereabouts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Nowhere => "no known host",
@@ -87,7 +87,7 @@ pub(crate) struct Guest {
     pub(crate) deployed: Option<i64>,
     pub(crate) name: String,
     pub(crate) owner: String,
-    pub(crate) place: Place,
+    pub(crate) place: Whereabouts,
     /// The system datastore with its folder.
     pub(crate) datastore: Option<i32>,
     pub(crate) is_running: bool,

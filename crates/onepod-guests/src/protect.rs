@@ -12,7 +12,7 @@ use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, fail};
 
 use crate::FrontEnd;
-use crate::difference::{Difference, Kind};
+use crate::difference::{Difference, DifferenceKind};
 use crate::front_end::{MAX_PASSES, ROWS_PER_QUERY, among};
 use crate::guest::Guest;
 use crate::record::{Locks, Protections, Record};
@@ -26,7 +26,14 @@ use leases::Claims;
 
 /// Makes the database protect exactly the record's differences and unverified virtual machines, and stores the record.
 pub(crate) async fn apply(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    let differing = of_kinds(&record.differences, &[Kind::Moved, Kind::Changed, Kind::Missing]);
+    let differing = of_kinds(
+        &record.differences,
+        &[
+            DifferenceKind::Moved,
+            DifferenceKind::Changed,
+            DifferenceKind::Missing,
+        ],
+    );
     let vms = differing
         .iter()
         .map(|guest| guest.id)
@@ -64,7 +71,7 @@ async fn commit(statements: Vec<String>, record: &Record, front_end: FrontEnd<'_
     Ok(has_changes)
 }
 
-fn of_kinds<'a>(differences: &'a [Difference], kinds: &[Kind]) -> Vec<&'a Guest> {
+fn of_kinds<'a>(differences: &'a [Difference], kinds: &[DifferenceKind]) -> Vec<&'a Guest> {
     differences
         .iter()
         .filter(|difference| kinds.contains(&difference.kind))
@@ -73,7 +80,14 @@ fn of_kinds<'a>(differences: &'a [Difference], kinds: &[Kind]) -> Vec<&'a Guest>
 }
 
 fn existing(differences: &[Difference]) -> Vec<&Guest> {
-    of_kinds(differences, &[Kind::Unknown, Kind::Moved, Kind::Changed])
+    of_kinds(
+        differences,
+        &[
+            DifferenceKind::Unknown,
+            DifferenceKind::Moved,
+            DifferenceKind::Changed,
+        ],
+    )
 }
 
 /// Returns whether it has changed an object.
@@ -162,7 +176,7 @@ async fn hold(
     let mut statements = Vec::from_iter(vlans::reserve(&vlans, front_end).await?);
     let claims = Claims {
         guests,
-        missing: of_kinds(differences, &[Kind::Missing])
+        missing: of_kinds(differences, &[DifferenceKind::Missing])
             .iter()
             .map(|guest| guest.id)
             .collect(),

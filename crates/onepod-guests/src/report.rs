@@ -7,8 +7,8 @@ use onepod_os::format;
 use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
-use crate::difference::{Difference, Kind};
-use crate::guest::Place;
+use crate::difference::{Difference, DifferenceKind};
+use crate::guest::Whereabouts;
 use crate::record::Record;
 use crate::step::{self, Step};
 use crate::{FrontEnd, orders};
@@ -35,7 +35,7 @@ pub struct Report {
 #[derive(Debug, Serialize)]
 struct Entry {
     id: i32,
-    kind: Kind,
+    kind: DifferenceKind,
     name: String,
     owner: String,
     finding: String,
@@ -251,19 +251,25 @@ fn finding(
             "{verb} {place}, and differs from the database: {}. It is locked",
             reasons.join(", ")
         ),
-        Kind::Unknown if *place == Place::Nowhere => {
+        DifferenceKind::Unknown if *place == Whereabouts::Nowhere => {
             "was deployed after the backup, and no examined host has it".to_owned()
         }
-        Kind::Unknown => format!("{verb} {place}, and the database does not know it"),
-        Kind::Moved if record.adopting.contains(&guest.id) => {
+        DifferenceKind::Unknown => format!("{verb} {place}, and the database does not know it"),
+        DifferenceKind::Moved if record.adopting.contains(&guest.id) => {
             "is locked, because its adoption was interrupted".to_owned()
         }
-        Kind::Moved if place == expected => {
+        DifferenceKind::Moved if place == expected => {
             format!("{verb} {place}, in another state or datastore than in the database. It is locked")
         }
-        Kind::Moved => format!("{verb} {place}, but the database has it on {expected}. It is locked"),
-        Kind::Changed => format!("{verb} {place} with other devices than in the database. It is locked"),
-        Kind::Missing if record.silent.is_empty() => format!("is gone from {expected}. It is locked"),
-        Kind::Missing => "may run on a host that has not been examined. It is locked".to_owned(),
+        DifferenceKind::Moved => {
+            format!("{verb} {place}, but the database has it on {expected}. It is locked")
+        }
+        DifferenceKind::Changed => {
+            format!("{verb} {place} with other devices than in the database. It is locked")
+        }
+        DifferenceKind::Missing if record.silent.is_empty() => {
+            format!("is gone from {expected}. It is locked")
+        }
+        DifferenceKind::Missing => "may run on a host that has not been examined. It is locked".to_owned(),
     }
 }

@@ -12,7 +12,7 @@ use onepod_os::error::BoxError;
 use serde::Serialize;
 use tokio::sync::{Mutex, OnceCell};
 
-use crate::guest::Place;
+use crate::guest::Whereabouts;
 use crate::vm::MOVING_DRIVERS;
 use crate::{FrontEnd, images};
 
@@ -27,7 +27,7 @@ pub(crate) use ceph::Listings;
 const MAX_OUTPUT_BYTES: u64 = 2 << 30;
 
 pub(crate) struct Question<'a> {
-    pub(crate) places: BTreeSet<Place>,
+    pub(crate) places: BTreeSet<Whereabouts>,
     /// The guests whose `vm.xml` the answers keep.
     pub(crate) wanted: &'a [i32],
     /// The guests that need not be read.
@@ -43,7 +43,7 @@ pub(crate) struct Timeouts {
     pub(crate) pools: Duration,
 }
 
-pub(crate) type Answers = BTreeMap<Place, Result<Answer, BoxError>>;
+pub(crate) type Answers = BTreeMap<Whereabouts, Result<Answer, BoxError>>;
 
 /// The input of `scan.rb`.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
@@ -141,9 +141,9 @@ pub(crate) async fn all(
 }
 
 impl Scan<'_> {
-    async fn place(&self, place: &Place) -> Result<Answer, BoxError> {
+    async fn place(&self, place: &Whereabouts) -> Result<Answer, BoxError> {
         let has_domains = place.host().is_some();
-        let images = if *place == Place::FrontEnd {
+        let images = if *place == Whereabouts::FrontEnd {
             &self.images[..]
         } else {
             &[]
@@ -177,9 +177,9 @@ impl Scan<'_> {
         Ok(answer)
     }
 
-    async fn ask(&self, place: &Place, request: Request<'_>) -> Result<Answer, BoxError> {
+    async fn ask(&self, place: &Whereabouts, request: Request<'_>) -> Result<Answer, BoxError> {
         let location = match place {
-            Place::Aside(directory) => directory,
+            Whereabouts::Aside(directory) => directory,
             _ => &self.location,
         };
         let mut answer = Answer::new(place.clone(), self.wanted);

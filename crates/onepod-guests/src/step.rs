@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use onepod_database::ids::VMS;
 use onepod_os::format;
 
-use crate::difference::{Difference, Kind};
-use crate::guest::Place;
+use crate::difference::{Difference, DifferenceKind};
+use crate::guest::Whereabouts;
 use crate::record::Record;
 
 pub(crate) const REPAIR_PAGE: &str = "docs/troubleshooting.md#an-object-cannot-be-read";
@@ -33,7 +33,8 @@ impl Step {
             .place
             .host()
             .is_some_and(|host| record.silent.contains_key(host));
-        let may_run_elsewhere = !record.silent.is_empty() && (*kind == Kind::Missing || !guest.is_running);
+        let may_run_elsewhere =
+            !record.silent.is_empty() && (*kind == DifferenceKind::Missing || !guest.is_running);
         let runs_twice = record
             .sightings_of(guest.id)
             .iter()
@@ -42,14 +43,14 @@ impl Step {
             > 1;
         match (kind, &guest.place, record.protections.conflicts.get(&guest.id)) {
             _ if record.unreadable.of(VMS).contains(&guest.id) => Self::RepairXml,
-            (Kind::Missing, ..) if may_run_elsewhere => Self::RepairHosts,
-            (Kind::Missing, ..) => Self::Remove,
+            (DifferenceKind::Missing, ..) if may_run_elsewhere => Self::RepairHosts,
+            (DifferenceKind::Missing, ..) => Self::Remove,
             (.., Some(others)) if others.iter().all(|id| record.difference(*id).is_ok()) => {
                 Self::AdoptAfter(others.clone())
             }
             (.., Some(others)) => Self::FreeAddress(others.clone()),
-            (_, Place::Nowhere, _) => Self::FindHost,
-            (_, Place::Aside(_), _) => Self::MoveFolder,
+            (_, Whereabouts::Nowhere, _) => Self::FindHost,
+            (_, Whereabouts::Aside(_), _) => Self::MoveFolder,
             _ if is_on_silent_host || may_run_elsewhere => Self::RepairHosts,
             _ if runs_twice => Self::StopCopies,
             _ => Self::Adopt,

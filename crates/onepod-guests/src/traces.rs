@@ -7,7 +7,7 @@ use one_objects::xml::Document;
 use onepod_os::files::{self, regular};
 use onepod_os::paths::Paths;
 
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 
 const MAX_DEPLOYMENT_BYTES: u64 = 1 << 20;
 
@@ -20,10 +20,10 @@ pub(crate) fn replaced_vms(paths: &Paths) -> BTreeMap<i32, String> {
 }
 
 /// The datastores that restores have moved out of the way. They can have the disks of undeployed guests.
-pub(crate) fn datastores_aside(paths: &Paths) -> impl Iterator<Item = Place> {
+pub(crate) fn datastores_aside(paths: &Paths) -> impl Iterator<Item = Whereabouts> {
     aside("datastores", paths)
         .into_iter()
-        .map(|directory| Place::Aside(directory.display().to_string()))
+        .map(|directory| Whereabouts::Aside(directory.display().to_string()))
 }
 
 /// oned's directory of each virtual machine that it has created.

@@ -8,7 +8,7 @@ use one_objects::vm::{Action, DUMMY_DRIVER, LcmState, State, last_history};
 use one_objects::xml::{Document, Node};
 use onepod_os::error::BoxError;
 
-use crate::guest::{Guest, Nic, Place, interfaces};
+use crate::guest::{Guest, Nic, Whereabouts, interfaces};
 use crate::text::{bounded, parse_mac};
 
 pub(crate) mod disk;
@@ -76,7 +76,7 @@ impl Vm {
         let is_incremental = of_backups("MODE") == "INCREMENT";
         let disks = Disk::all(vm);
         let guest = guest(vm, &disks).ok_or("it has no ID")?;
-        let is_stopped = guest.place == Place::FrontEnd && last_action(vm) == Some(Action::Stop);
+        let is_stopped = guest.place == Whereabouts::FrontEnd && last_action(vm) == Some(Action::Stop);
         Ok(Self {
             guest,
             is_dummy: of_history(vm, "VM_MAD") == DUMMY_DRIVER,
@@ -152,11 +152,11 @@ fn guest(vm: Node<'_>, disks: &[Disk]) -> Option<Guest> {
     let id = vm.number("ID")?;
     let state: Option<State> = vm.number("STATE");
     let place = match (of_history(vm, "HOSTNAME"), state) {
-        ("", _) => Place::Nowhere,
-        (host, Some(state)) if state.is_on_host() => Place::Host(bounded(host)),
+        ("", _) => Whereabouts::Nowhere,
+        (host, Some(state)) if state.is_on_host() => Whereabouts::Host(bounded(host)),
         // It has lost its disks, and waits for new ones.
-        _ if last_action(vm) == Some(Action::DeleteRecreate) => Place::Nowhere,
-        _ => Place::FrontEnd,
+        _ if last_action(vm) == Some(Action::DeleteRecreate) => Whereabouts::Nowhere,
+        _ => Whereabouts::FrontEnd,
     };
     let datastore = of_history(vm, "DS_ID").parse().ok();
     let location = |disk: &Disk| match &disk.store {

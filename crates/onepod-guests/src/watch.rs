@@ -15,7 +15,7 @@ use onepod_settings::{Settings, federation};
 use onepod_status::guests::GuestsView;
 use onepod_status::{ServiceState, StatusBoard};
 
-use crate::difference::Kind;
+use crate::difference::DifferenceKind;
 use crate::record::Record;
 use crate::{FrontEnd, examine, orders, protect};
 
@@ -134,10 +134,10 @@ async fn view(record: &Record, front_end: FrontEnd<'_>) -> Result<GuestsView, Bo
     view.recovery_open = record.since > 0;
     for difference in &record.differences {
         let ids = match difference.kind {
-            Kind::Unknown => &mut view.unknown,
-            Kind::Moved => &mut view.moved,
-            Kind::Changed => &mut view.changed,
-            Kind::Missing => &mut view.missing,
+            DifferenceKind::Unknown => &mut view.unknown,
+            DifferenceKind::Moved => &mut view.moved,
+            DifferenceKind::Changed => &mut view.changed,
+            DifferenceKind::Missing => &mut view.missing,
         };
         ids.push(difference.guest.id);
     }

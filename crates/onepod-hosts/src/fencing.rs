@@ -108,7 +108,9 @@ impl Fencer<'_> {
         let mut moved = evacuate::run(member, &guests, client, self.paths).await;
         for guest in &guests.interrupted {
             let result = evacuate::resume(guest, client, self.tools).await;
-            resumed.extend(result.is_ok().then_some((started, guest.id)));
+            if result.is_ok() {
+                resumed.insert((started, guest.id));
+            }
             moved = moved.and(result);
         }
         Ok(match moved {

@@ -37,7 +37,7 @@ mod worker;
 
 pub(crate) use decide::rest_between_looks;
 use pod::Pod;
-use report::Report;
+use report::HostReport;
 use requests::Requests;
 
 /// Between two looks at the hosts' states, unless one of them is about to change.
@@ -58,7 +58,7 @@ pub(crate) struct Shared {
     /// Since when the listing has been failing, and why.
     error: watch::Sender<Option<(Instant, String)>>,
     cloud: watch::Sender<Cloud>,
-    reports: watch::Sender<BTreeMap<i32, Report>>,
+    reports: watch::Sender<BTreeMap<i32, HostReport>>,
     logins: Semaphore,
     /// Held while a host is offline for the restart of its agent.
     restart: Semaphore,

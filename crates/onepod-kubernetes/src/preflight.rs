@@ -80,9 +80,9 @@ enum Stop {
 
 /// Prints lines for the user, whom Helm shows the Job's log.
 #[derive(Clone, Copy)]
-struct Report(fn(&str));
+struct JobLog(fn(&str));
 
-impl Report {
+impl JobLog {
     fn progress(self, line: &str) {
         self.0(&format!("{line}\n"));
     }
@@ -115,7 +115,7 @@ pub async fn run(
     paths: &Paths,
     print: fn(&str),
 ) -> Result<(), BoxError> {
-    let report = Report(print);
+    let report = JobLog(print);
     if let Scope::All(settings) | Scope::WithoutLogin(settings) = scope {
         Box::pin(zone::check(installed, settings, paths, report)).await?;
     }
@@ -135,7 +135,7 @@ async fn check(
     scope: Scope<'_>,
     installed: &Path,
     paths: &Paths,
-    report: Report,
+    report: JobLog,
 ) -> Result<(), Stop> {
     // A first installation has no data, and an older chart grants no look at it.
     let has_data =
@@ -195,7 +195,7 @@ async fn check(
     Ok(())
 }
 
-async fn read(release: &Release, report: Report) -> Result<(Namespace, Upgrade<'_>, Pod), Stop> {
+async fn read(release: &Release, report: JobLog) -> Result<(Namespace, Upgrade<'_>, Pod), Stop> {
     let namespace = Namespace::own().await?;
     report.conclude(ssh_port::check(release, &namespace).await)?;
     let upgrade = cluster::read(release, &namespace).await?;
@@ -210,7 +210,7 @@ async fn check_data(
     trials: &Trials<'_>,
     namespace: &Namespace,
     paths: &Paths,
-    report: Report,
+    report: JobLog,
 ) -> Vec<Finding> {
     let mut moves = data::moves(upgrade, None);
     let mut handled = Handled::default();

@@ -378,7 +378,9 @@ impl Writer<'_> {
         } else {
             let warning =
                 format!("check {path}.{key}: it has an id, which means another object in another cloud");
-            self.export.warnings.extend(has_id(key, text).then_some(warning));
+            if has_id(key, text) {
+                self.export.warnings.push(warning);
+            }
             let is_quoted = attributes::must_be_text(key.rsplit('.').next().unwrap_or(key))
                 && text.parse::<i32>().is_ok();
             return Some(if is_quoted {

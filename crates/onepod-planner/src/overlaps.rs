@@ -116,12 +116,14 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, Ov
         for (index, (range, found)) in declared.ranges.iter().zip(&matches).enumerate() {
             let before = found.map(|found| old[found].clone()).unwrap_or_default();
             let keys = merged(&before, &range.keys);
-            all.extend((!range.is_absent).then(|| Range {
-                path: format!("{}.AR[{index}]", Kind::Network.path(name)),
-                link: Some(link(name, declared)),
-                is_changed: is_moved || ranges::size(&keys) > ranges::size(&before) || found.is_none(),
-                keys,
-            }));
+            if !range.is_absent {
+                all.push(Range {
+                    path: format!("{}.AR[{index}]", Kind::Network.path(name)),
+                    link: Some(link(name, declared)),
+                    is_changed: is_moved || ranges::size(&keys) > ranges::size(&before) || found.is_none(),
+                    keys,
+                });
+            }
         }
         networks.push((new, all));
     }

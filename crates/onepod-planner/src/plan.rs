@@ -202,7 +202,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             if is_wanted {
                 plan.warnings.extend(warnings::of(kind, object, state));
                 let is_unmonitored = kind == Kind::Host && warnings::is_unmonitored(object);
-                plan.unmonitored_hosts.extend(is_unmonitored.then_some(object.id));
+                if is_unmonitored {
+                    plan.unmonitored_hosts.push(object.id);
+                }
             }
         }
     }

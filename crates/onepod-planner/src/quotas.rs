@@ -55,7 +55,9 @@ pub(crate) fn limits(items: &[Item]) -> Vec<Item> {
         let numbers =
             numbers.filter_map(|(key, text)| Some((key.clone(), text.parse::<f64>().ok()?.to_string())));
         let quota: Vector = numbers.filter(|(_, number)| number != "-1").collect();
-        all.extend(quota.keys().any(|key| key != "ID").then_some(quota));
+        if quota.keys().any(|key| key != "ID") {
+            all.push(quota);
+        }
     }
     all.sort_by(|one, other| get(one, "ID").cmp(get(other, "ID")));
     all.into_iter().map(Item::Vector).collect()

@@ -82,9 +82,9 @@ impl KnownKeys {
         if samples.is_empty() && self.is_group(&name) {
             return fail(format!("{} must be a map, {{KEY: value}}", one.place));
         }
-        let kinds: Vec<Kind<'_>> = samples
+        let kinds: Vec<ValueType<'_>> = samples
             .iter()
-            .filter_map(|value| Kind::of(value, grammar))
+            .filter_map(|value| ValueType::of(value, grammar))
             .collect();
         // A hidden value stands for a valid one.
         if kinds.is_empty() || is_repeated || one.value == HIDDEN {
@@ -121,7 +121,7 @@ impl KnownKeys {
 
 /// The type that a value in the vendor's file shows.
 #[derive(PartialEq)]
-enum Kind<'a> {
+enum ValueType<'a> {
     Switch,
     /// 0 stands for costs and factors too, which have decimal places.
     Number {
@@ -133,7 +133,7 @@ enum Kind<'a> {
     Text(&'a str),
 }
 
-impl<'a> Kind<'a> {
+impl<'a> ValueType<'a> {
     fn of(sample: &'a Value, grammar: Grammar) -> Option<Self> {
         let text = match sample {
             Value::Bool(_) => return Some(Self::Switch),
@@ -232,7 +232,7 @@ fn begins_with_digit(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_digit())
 }
 
-fn wrong_type(one: &Override, kinds: &[Kind<'_>], grammar: Grammar) -> String {
+fn wrong_type(one: &Override, kinds: &[ValueType<'_>], grammar: Grammar) -> String {
     let mut expected: Vec<String> = kinds.iter().map(|kind| kind.description(grammar)).collect();
     expected.sort();
     expected.dedup();
@@ -245,7 +245,7 @@ fn wrong_type(one: &Override, kinds: &[Kind<'_>], grammar: Grammar) -> String {
     };
     let hint = match &one.value {
         Value::Bool(_) => " (put words such as yes, no, on and off in quotes, or YAML reads a switch)",
-        Value::Number(_) if kinds.iter().any(|kind| matches!(kind, Kind::Text(_))) => {
+        Value::Number(_) if kinds.iter().any(|kind| matches!(kind, ValueType::Text(_))) => {
             " (put it in quotes, or YAML reads a number)"
         }
         _ => "",

@@ -133,7 +133,9 @@ impl Change<'_> {
             };
             let Some(&position) = positions.get(option) else {
                 let new = self.apply(Vec::new(), &entries);
-                words.extend((!new.is_empty()).then(|| format!("{option} {}", new.join(","))));
+                if !new.is_empty() {
+                    words.push(format!("{option} {}", new.join(",")));
+                }
                 continue;
             };
             let is_list = |word: &String| !is_option(word) && word.parse::<f64>().is_err();

@@ -91,7 +91,7 @@ pub enum ShutdownReason {
 
 /// An event of one run of a unit.
 #[derive(Debug)]
-struct Report {
+struct UnitEvent {
     unit: Index,
     /// Number of the run.
     run: u32,
@@ -177,7 +177,7 @@ struct Supervisor {
     timers: Timers,
     follower: Follower,
     context: SupervisorContext,
-    reports: mpsc::UnboundedSender<Report>,
+    reports: mpsc::UnboundedSender<UnitEvent>,
     services: watch::Sender<Vec<ServiceView>>,
     waiters: Vec<Waiter>,
     started: Instant,
@@ -192,7 +192,7 @@ impl Supervisor {
     fn new(
         config: Config,
         context: SupervisorContext,
-        reports: mpsc::UnboundedSender<Report>,
+        reports: mpsc::UnboundedSender<UnitEvent>,
         services: watch::Sender<Vec<ServiceView>>,
     ) -> Self {
         for unit in &config.units {
@@ -313,7 +313,7 @@ impl Supervisor {
         Some(exited(index, outcome))
     }
 
-    fn handle_report(&mut self, report: Report) {
+    fn handle_report(&mut self, report: UnitEvent) {
         let index = report.unit;
         let state = self.machine.state(report.unit);
         let Some(runner) = self.runners.get_mut(index) else {

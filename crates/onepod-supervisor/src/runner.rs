@@ -18,7 +18,7 @@ use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant;
 
 use super::machine::{Index, Machine, Outcome, State};
-use super::{ExitKind, Report, SupervisorContext};
+use super::{ExitKind, SupervisorContext, UnitEvent};
 use crate::services::builtin::Trigger;
 use crate::services::{Kind, Unit};
 
@@ -104,7 +104,7 @@ impl Runner {
         index: Index,
         trigger: Trigger,
         context: &SupervisorContext,
-        reports: &UnboundedSender<Report>,
+        reports: &UnboundedSender<UnitEvent>,
     ) -> Result<(), BoxError> {
         self.run_number += 1;
         self.view.cause = None;

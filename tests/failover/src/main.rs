@@ -47,7 +47,7 @@ use galera::Galera;
 use history::History;
 use kubernetes::Kubernetes;
 use raft::Raft;
-use report::{Report, print};
+use report::{FailoverReport, print};
 use single::Single;
 use system::System;
 
@@ -222,7 +222,7 @@ fn finish(args: &Args, all: &mut impl System, session: &str) -> Result<()> {
 }
 
 /// Lets the faults happen, and writes the history.
-fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<Report> {
+fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<FailoverReport> {
     let history = Arc::new(History::new());
     let interval = Duration::from_millis(args.interval);
     let clients = Clients::start(
@@ -242,7 +242,7 @@ fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<Report> 
     };
     let service = all.service();
     let api = || service.address().context("no front-end is active");
-    let mut report = Report::default();
+    let mut report = FailoverReport::default();
     for fault in faults(args) {
         answers(QUIET_WRITES)?;
         all.writers()?;
@@ -271,7 +271,7 @@ fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<Report> 
 }
 
 /// Writes the report with the checker's verdict.
-fn judge(args: &Args, report: &Report) -> Result<()> {
+fn judge(args: &Args, report: &FailoverReport) -> Result<()> {
     let mut checker = Command::new(&args.checker);
     checker
         .arg(args.output.join(HISTORY))

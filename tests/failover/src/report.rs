@@ -19,13 +19,13 @@ struct Runs {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Report {
+pub(crate) struct FailoverReport {
     runs: BTreeMap<Fault, Runs>,
     /// For each download across a stall, whether it has never ended.
     pub(crate) stranded: Vec<bool>,
 }
 
-impl Report {
+impl FailoverReport {
     /// Adds a run. `start` is how long oned took to start, if it did. `writers` are those who wrote, in order.
     pub(crate) fn add(
         &mut self,
@@ -75,7 +75,7 @@ fn percentile(values: &[f64], percent: usize) -> f64 {
     sorted.get(index).copied().unwrap_or_default()
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for FailoverReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
@@ -117,7 +117,7 @@ pub(crate) fn print(text: &str) {
 
 #[test]
 fn percentiles_are_of_runs_that_were_seen() {
-    let mut report = Report::default();
+    let mut report = FailoverReport::default();
     let writers = |addresses: &str| addresses.split(' ').map(str::to_owned).collect::<Vec<_>>();
     for tenths in 1..=20 {
         report.add(

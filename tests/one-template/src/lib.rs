@@ -47,7 +47,7 @@ pub struct SyntaxError {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum TokenKind {
     Nothing,
     Variable,
     Equal,
@@ -61,28 +61,28 @@ enum Kind {
     End,
 }
 
-type Token = (Kind, Range<usize>);
-type Rule = (Kind, fn(&[u8]) -> usize);
+type Token = (TokenKind, Range<usize>);
+type Rule = (TokenKind, fn(&[u8]) -> usize);
 
 /// Outside a value, in the order of the scanner's file.
 const INITIAL: [Rule; 7] = [
-    (Kind::Nothing, comment),
-    (Kind::Nothing, |text| leading(text, is_space)),
-    (Kind::Variable, |text| {
+    (TokenKind::Nothing, comment),
+    (TokenKind::Nothing, |text| leading(text, is_space)),
+    (TokenKind::Variable, |text| {
         leading(text, |byte| byte.is_ascii_alphanumeric() || byte == b'_')
     }),
-    (Kind::Equal, equal),
-    (Kind::EqualEmpty, equal_empty),
-    (Kind::Comma, |text| mark(text, is_space, b',', is_space)),
-    (Kind::Close, |text| mark(text, is_space, b']', is_space)),
+    (TokenKind::Equal, equal),
+    (TokenKind::EqualEmpty, equal_empty),
+    (TokenKind::Comma, |text| mark(text, is_space, b',', is_space)),
+    (TokenKind::Close, |text| mark(text, is_space, b']', is_space)),
 ];
 
 /// Behind `=`.
 const VALUE: [Rule; 4] = [
-    (Kind::Open, |text| mark(text, is_blank, b'[', is_space)),
-    (Kind::Cdata, cdata),
-    (Kind::Quoted, quoted),
-    (Kind::Bare, |text| {
+    (TokenKind::Open, |text| mark(text, is_blank, b'[', is_space)),
+    (TokenKind::Cdata, cdata),
+    (TokenKind::Quoted, quoted),
+    (TokenKind::Bare, |text| {
         leading(text, |byte| !b"=# \t\n,[]".contains(&byte))
     }),
 ];
@@ -101,18 +101,18 @@ pub fn read(text: &str) -> Result<Template, SyntaxError> {
     };
     loop {
         let name = match tokens.next() {
-            (Kind::End, _) => return Ok(template),
-            (Kind::Variable, span) => text[span].to_ascii_uppercase(),
+            (TokenKind::End, _) => return Ok(template),
+            (TokenKind::Variable, span) => text[span].to_ascii_uppercase(),
             other => return Err(tokens.unexpected(&other)),
         };
         let content = match tokens.next() {
-            (Kind::EqualEmpty, span) => Content::Single(Text {
+            (TokenKind::EqualEmpty, span) => Content::Single(Text {
                 value: String::new(),
                 span: span.end - 1..span.end - 1,
             }),
-            (Kind::Equal, _) => match tokens.next() {
-                (Kind::Open, _) => Content::Vector(tokens.vector()?),
-                (Kind::Cdata, _) => {
+            (TokenKind::Equal, _) => match tokens.next() {
+                (TokenKind::Open, _) => Content::Vector(tokens.vector()?),
+                (TokenKind::Cdata, _) => {
                     template.cut = true;
                     return Ok(template);
                 }
@@ -130,7 +130,7 @@ fn scan(text: &[u8]) -> (Vec<Token>, usize) {
     let mut skipped = 0;
     let mut rules = &INITIAL[..];
     while at < text.len() {
-        let mut best = (Kind::Nothing, 0);
+        let mut best = (TokenKind::Nothing, 0);
         for (kind, rule) in rules {
             let length = rule(&text[at..]);
             if length > best.1 {
@@ -144,11 +144,11 @@ fn scan(text: &[u8]) -> (Vec<Token>, usize) {
             continue;
         }
         match kind {
-            Kind::Equal => rules = &VALUE,
-            Kind::Open | Kind::Cdata | Kind::Quoted | Kind::Bare => rules = &INITIAL,
+            TokenKind::Equal => rules = &VALUE,
+            TokenKind::Open | TokenKind::Cdata | TokenKind::Quoted | TokenKind::Bare => rules = &INITIAL,
             _ => {}
         }
-        if kind != Kind::Nothing {
+        if kind != TokenKind::Nothing {
             tokens.push((kind, at..at + length));
         }
         at += length;
@@ -164,7 +164,7 @@ struct Tokens<'a> {
 impl Tokens<'_> {
     fn next(&mut self) -> Token {
         let end = self.text.len();
-        self.tokens.next().unwrap_or((Kind::End, end..end))
+        self.tokens.next().unwrap_or((TokenKind::End, end..end))
     }
 
     /// The entries of a vector, up to its closing bracket.
@@ -172,12 +172,12 @@ impl Tokens<'_> {
         let mut entries: Vec<(String, Text)> = Vec::new();
         loop {
             let key = match self.next() {
-                (Kind::Variable, span) => self.text[span].to_ascii_uppercase(),
-                (Kind::Close, _) if entries.is_empty() => return Ok(entries),
+                (TokenKind::Variable, span) => self.text[span].to_ascii_uppercase(),
+                (TokenKind::Close, _) if entries.is_empty() => return Ok(entries),
                 other => return Err(self.unexpected(&other)),
             };
             match self.next() {
-                (Kind::Equal, _) => {}
+                (TokenKind::Equal, _) => {}
                 other => return Err(self.unexpected(&other)),
             }
             let token = self.next();
@@ -186,8 +186,8 @@ impl Tokens<'_> {
                 entries.push((key, value));
             }
             match self.next() {
-                (Kind::Comma, _) => {}
-                (Kind::Close, _) => return Ok(entries),
+                (TokenKind::Comma, _) => {}
+                (TokenKind::Close, _) => return Ok(entries),
                 other => return Err(self.unexpected(&other)),
             }
         }
@@ -196,8 +196,8 @@ impl Tokens<'_> {
     /// The text of a value; `\"` is its only escape.
     fn value(&self, (kind, span): Token) -> Result<Text, SyntaxError> {
         let content = match kind {
-            Kind::Quoted => span.start + 1..span.end - 1,
-            Kind::Bare => span.clone(),
+            TokenKind::Quoted => span.start + 1..span.end - 1,
+            TokenKind::Bare => span.clone(),
             _ => return Err(self.unexpected(&(kind, span))),
         };
         let value = self.text[content].replace("\\\"", "\"");
@@ -206,15 +206,15 @@ impl Tokens<'_> {
 
     fn unexpected(&self, (kind, span): &Token) -> SyntaxError {
         let name = match kind {
-            Kind::Nothing | Kind::End => "end of file",
-            Kind::Variable => "VARIABLE",
-            Kind::Equal => "EQUAL",
-            Kind::EqualEmpty => "EQUAL_EMPTY",
-            Kind::Comma => "COMMA",
-            Kind::Open => "OBRACKET",
-            Kind::Close => "CBRACKET",
-            Kind::Cdata => "CCDATA",
-            Kind::Quoted | Kind::Bare => "STRING",
+            TokenKind::Nothing | TokenKind::End => "end of file",
+            TokenKind::Variable => "VARIABLE",
+            TokenKind::Equal => "EQUAL",
+            TokenKind::EqualEmpty => "EQUAL_EMPTY",
+            TokenKind::Comma => "COMMA",
+            TokenKind::Open => "OBRACKET",
+            TokenKind::Close => "CBRACKET",
+            TokenKind::Cdata => "CCDATA",
+            TokenKind::Quoted | TokenKind::Bare => "STRING",
         };
         SyntaxError {
             line: self.text[..span.end].matches('\n').count() + 1,

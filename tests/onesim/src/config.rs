@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use crate::place::Place;
+use crate::place::Directories;
 use crate::template::{self, Pairs, Template, Value};
 
 const DEFAULTS: &str = include_str!("../assets/oned-defaults.conf");
@@ -26,7 +26,7 @@ impl Config {
 
     /// Reads oned.conf and adds the defaults. A vector in the file replaces the default vector as a whole, and a driver that
     /// the file does not name keeps its built-in description.
-    pub(crate) fn load(place: &Place) -> Result<Self, String> {
+    pub(crate) fn load(place: &Directories) -> Result<Self, String> {
         let Self(mut template) = Self::read(&place.etc().join("oned.conf"))?;
         let location = format!("DATASTORE_LOCATION = \"{}\"\n", place.datastores());
         let defaults = Template::parse(&format!("{DEFAULTS}{location}")).map_err(|e| e.message)?;

@@ -11,7 +11,7 @@ use crate::config::Config;
 use crate::db::Db;
 use crate::log::Log;
 use crate::oned::{self, server::bind};
-use crate::place::Place;
+use crate::place::Directories;
 use crate::template;
 
 fn read_to_end(mut stream: impl Read) {
@@ -95,7 +95,7 @@ pub(crate) fn guacd(arguments: &[String]) -> u8 {
 
 /// The monitor daemon: listens on 4124 with TCP and UDP and writes monitor.log.
 pub(crate) fn monitord() -> u8 {
-    let place = Place::from_environment();
+    let place = Directories::from_environment();
     let Ok(conf) = Config::read(&place.etc().join("monitord.conf")) else {
         return 255;
     };
@@ -176,7 +176,7 @@ fn receive(message: &str, log: &Log) {
 }
 
 /// monitord's own connections to the database of oned.conf; `None` for sqlite.
-fn own_pool(place: &Place, conf: &Config) -> Result<Option<Db>, String> {
+fn own_pool(place: &Directories, conf: &Config) -> Result<Option<Db>, String> {
     let config = Config::load(place)?;
     if config.get_in("DB", "BACKEND", "") != "mysql" {
         return Ok(None);

@@ -7,7 +7,7 @@ use crate::xml::{self, Element, cdata, escape};
 
 /// A kind of object, as calls, tables, documents and messages name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Kind {
+pub(crate) struct ObjectKind {
     /// `host` in `one.host.info`.
     pub(crate) call: &'static str,
     pub(crate) table: &'static str,
@@ -21,9 +21,9 @@ pub(crate) struct Kind {
 
 macro_rules! kinds {
     ($($name:ident: $call:literal $table:literal $root:literal $pool:literal $label:literal;)*) => {
-        $(pub(crate) const $name: Kind = Kind { call: $call, table: $table, root: $root, pool: $pool, label: $label };)*
+        $(pub(crate) const $name: ObjectKind = ObjectKind { call: $call, table: $table, root: $root, pool: $pool, label: $label };)*
         /// Every kind that has info and pool calls.
-        pub(crate) const ALL: &[Kind] = &[$($name),*];
+        pub(crate) const ALL: &[ObjectKind] = &[$($name),*];
     };
 }
 
@@ -76,7 +76,7 @@ fn element(xml: &str) -> Element {
 }
 
 /// An object with an owner; `rest` are the elements behind its name.
-fn owned(kind: Kind, oid: i64, owner: &Owner, name: &str, rest: &str) -> Element {
+fn owned(kind: ObjectKind, oid: i64, owner: &Owner, name: &str, rest: &str) -> Element {
     element(&format!(
         "<{root}><ID>{oid}</ID><UID>{}</UID><GID>{}</GID><UNAME>{}</UNAME><GNAME>{}</GNAME><NAME>{}</NAME>{rest}</{root}>",
         owner.uid,
@@ -156,7 +156,7 @@ pub(crate) fn zone() -> Element {
 }
 
 /// An object with only a name and an owner.
-pub(crate) fn plain(kind: Kind, oid: i64, owner: &Owner, name: &str) -> Element {
+pub(crate) fn plain(kind: ObjectKind, oid: i64, owner: &Owner, name: &str) -> Element {
     owned(
         kind,
         oid,

@@ -16,7 +16,7 @@ use crate::clock;
 use crate::config::Config;
 use crate::db::{Db, DbError, MysqlAddress};
 use crate::log::Log;
-use crate::place::Place;
+use crate::place::Directories;
 use crate::release::Release;
 use crate::store::Store;
 
@@ -38,7 +38,7 @@ const STOP_SECONDS: f64 = 6.0;
 
 /// A running daemon, shared by its threads.
 pub(crate) struct Oned {
-    place: Place,
+    place: Directories,
     config: Config,
     release: Release,
     log: Log,
@@ -82,7 +82,7 @@ pub(crate) fn main(arguments: &[String]) -> u8 {
             }
         }
     }
-    let lock = Place::from_environment().lock();
+    let lock = Directories::from_environment().lock();
     if create_new(&lock, 0o640).is_err() {
         eprintln!("Error: Cannot start oned, opening lock file {}", lock.display());
         return 255;
@@ -104,7 +104,7 @@ fn create_new(path: &Path, mode: u32) -> std::io::Result<fs::File> {
 }
 
 fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
-    let place = Place::from_environment();
+    let place = Directories::from_environment();
     let config = load(&place)?;
     let _ = fs::write(place.var().join("config"), format!("{}\n", config.dump()));
     let hostname = hostname(&config)?;
@@ -180,7 +180,7 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
 }
 
 #[expect(clippy::print_stdout, reason = "the real daemon prints syntax errors there")]
-fn load(place: &Place) -> Result<Config, String> {
+fn load(place: &Directories) -> Result<Config, String> {
     Config::load(place).map_err(|message| {
         println!("{message}");
         "Could not load nebula configuration file.".to_owned()
@@ -202,7 +202,7 @@ fn hostname(config: &Config) -> Result<String, String> {
     }
 }
 
-fn open_log(place: &Place, config: &Config) -> Result<Log, String> {
+fn open_log(place: &Directories, config: &Config) -> Result<Log, String> {
     match config.get_in("LOG", "SYSTEM", "file").to_lowercase().as_str() {
         "std" => Ok(Log::stderr()),
         "syslog" => Log::file(Path::new("/dev/null")).map_err(|e| e.to_string()),
@@ -212,7 +212,7 @@ fn open_log(place: &Place, config: &Config) -> Result<Log, String> {
 }
 
 /// Creates `.one/one_key` if it is missing, before anything changes the database.
-fn create_key(place: &Place) -> Result<(), String> {
+fn create_key(place: &Directories) -> Result<(), String> {
     let key = place.auth().join("one_key");
     if fs::read_to_string(&key).is_ok() {
         return Ok(());
@@ -223,7 +223,7 @@ fn create_key(place: &Place) -> Result<(), String> {
         .map_err(|_| "Could not load nebula master key file.".to_owned())
 }
 
-fn create_auth_directory(place: &Place) {
+fn create_auth_directory(place: &Directories) {
     let _ = fs::DirBuilder::new().mode(0o700).create(place.auth());
 }
 
@@ -232,7 +232,7 @@ fn random_hex() -> String {
     session::hex(&rand::random::<[u8; 32]>())
 }
 
-fn open_database(place: &Place, config: &Config, log: &Log) -> Result<Db, String> {
+fn open_database(place: &Directories, config: &Config, log: &Log) -> Result<Db, String> {
     let db = match config.get_in("DB", "BACKEND", "") {
         "sqlite" => {
             let timeout = config.get_in("DB", "TIMEOUT", "").parse().unwrap_or(2500);
@@ -275,7 +275,11 @@ pub(crate) fn mysql_address(config: &Config) -> MysqlAddress {
 }
 
 /// Connects to the database of oned.conf, which must exist, for a tool that works beside oned.
-pub(crate) fn existing_database(place: &Place, config: &Config, timeout_ms: u64) -> Result<Db, DbError> {
+pub(crate) fn existing_database(
+    place: &Directories,
+    config: &Config,
+    timeout_ms: u64,
+) -> Result<Db, DbError> {
     match config.get_in("DB", "BACKEND", "") {
         "sqlite" => Db::sqlite(&place.var().join("one.db"), timeout_ms),
         _ => Db::existing_mysql(mysql_address(config)),

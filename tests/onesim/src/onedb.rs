@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use crate::augeas::Tree;
 use crate::cli::Arguments;
 use crate::db::{Db, MysqlAddress};
-use crate::place::{Place, simulator_setting};
+use crate::place::{Directories, simulator_setting};
 use crate::release::Release;
 use crate::schema::{self, LOCAL_VERSION, SHARED_VERSION};
 
@@ -158,7 +158,7 @@ fn backend(arguments: &Arguments<'_>) -> Result<Backend, String> {
             name: given(&["-d", "--dbname"], "opennebula"),
         }));
     }
-    let place = Place::from_environment();
+    let place = Directories::from_environment();
     let text = fs::read_to_string(place.etc().join("oned.conf"))
         .map_err(|e| format!("Unable to parse oned.conf: {e}"))?;
     let config = Tree::read(&text).unwrap_or_default();
@@ -305,7 +305,7 @@ impl Tool<'_> {
             (LOCAL_VERSION, "local", &found.local),
         ] {
             let _ = writeln!(text, "\n>>> Running migrators for {part} tables");
-            let folder = Place::from_environment().onedb();
+            let folder = Directories::from_environment().onedb();
             let failed = |at: &str, to: &str, why: String| Stopped::Failed {
                 why,
                 migrator: folder.join(part).join(format!("{at}_to_{to}.rb")),
@@ -405,7 +405,7 @@ fn fail_on_request() -> Result<(), String> {
 
 /// Fails while oned's lock file exists or its port accepts connections.
 fn one_not_running() -> Result<(), String> {
-    let lock = Place::from_environment().lock();
+    let lock = Directories::from_environment().lock();
     if lock.exists() {
         return Err(format!(
             "First stop OpenNebula. Lock file found: {}",

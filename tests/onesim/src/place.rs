@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 /// The directories of one installation.
 #[derive(Clone)]
-pub(crate) struct Place {
+pub(crate) struct Directories {
     root: Option<PathBuf>,
 }
 
-impl Place {
+impl Directories {
     pub(crate) fn from_environment() -> Self {
         let root = std::env::var_os("ONE_LOCATION").filter(|v| !v.is_empty());
         Self {

@@ -9,9 +9,9 @@ use crate::cli::{Arguments, report};
 use crate::clock;
 use crate::config::Config;
 use crate::db::DbError;
-use crate::objects::{self, CLUSTER, DATASTORE, HOST, IMAGE, Kind, NETWORK, Owner, USER, VM};
+use crate::objects::{self, CLUSTER, DATASTORE, HOST, IMAGE, NETWORK, ObjectKind, Owner, USER, VM};
 use crate::oned::{bootstrap::add_driver_attributes, existing_database};
-use crate::place::Place;
+use crate::place::Directories;
 use crate::store::{Row, Store};
 use crate::template::Template;
 use crate::xml::Element;
@@ -64,7 +64,7 @@ impl Sizes {
 }
 
 fn run(sizes: &Sizes) -> Result<String, String> {
-    let place = Place::from_environment();
+    let place = Directories::from_environment();
     let config = Config::load(&place)?;
     let db = existing_database(&place, &config, 10_000)?;
     fill(&Store { db }, &config, sizes)?;
@@ -77,7 +77,7 @@ fn run(sizes: &Sizes) -> Result<String, String> {
 fn fill(store: &Store, config: &Config, sizes: &Sizes) -> Result<(), DbError> {
     let oneadmin = store.get(USER, 0)?.unwrap_or_default();
     let owner = Owner::oneadmin(oneadmin.text_at("NAME"));
-    let first = |kind: Kind| store.last_id(kind.table) + 1;
+    let first = |kind: ObjectKind| store.last_id(kind.table) + 1;
 
     let mut images = Images {
         next: first(IMAGE),
@@ -132,7 +132,7 @@ fn fill(store: &Store, config: &Config, sizes: &Sizes) -> Result<(), DbError> {
 }
 
 /// Writes the objects, their last id, and their membership in the default cluster.
-fn add(store: &Store, kind: Kind, members: &str, objects: &[Element]) -> Result<(), DbError> {
+fn add(store: &Store, kind: ObjectKind, members: &str, objects: &[Element]) -> Result<(), DbError> {
     let Some(last) = objects.iter().filter_map(|object| object.number_at("ID")).max() else {
         return Ok(());
     };

@@ -4,7 +4,7 @@
 //! call left.
 
 use crate::db::{Db, DbError};
-use crate::objects::{self, Kind};
+use crate::objects::{self, ObjectKind};
 use crate::xml::{self, Element};
 
 pub(crate) struct Store {
@@ -12,20 +12,20 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    pub(crate) fn get(&self, kind: Kind, oid: i64) -> Result<Option<Element>, DbError> {
+    pub(crate) fn get(&self, kind: ObjectKind, oid: i64) -> Result<Option<Element>, DbError> {
         let sql = format!("SELECT body FROM {} WHERE oid = ?", kind.table);
         let body = self.db.value(&sql, &[&oid.to_string()])?;
         Ok(body.and_then(|body| xml::parse(&body)))
     }
 
     /// The id of the object of that name.
-    pub(crate) fn id_of(&self, kind: Kind, name: &str) -> Result<Option<i64>, DbError> {
+    pub(crate) fn id_of(&self, kind: ObjectKind, name: &str) -> Result<Option<i64>, DbError> {
         let sql = format!("SELECT oid FROM {} WHERE name = ?", kind.table);
         Ok(self.db.value(&sql, &[name])?.and_then(|oid| oid.parse().ok()))
     }
 
     /// All objects, newest first.
-    pub(crate) fn all(&self, kind: Kind) -> Result<Vec<Element>, DbError> {
+    pub(crate) fn all(&self, kind: ObjectKind) -> Result<Vec<Element>, DbError> {
         let bodies = self.documents(kind, "body", "", "")?;
         Ok(bodies.iter().filter_map(|body| xml::parse(body)).collect())
     }
@@ -34,7 +34,7 @@ impl Store {
     /// LIMIT clause.
     pub(crate) fn documents(
         &self,
-        kind: Kind,
+        kind: ObjectKind,
         column: &str,
         condition: &str,
         limit: &str,
@@ -45,7 +45,7 @@ impl Store {
     }
 
     /// The ids of a pool in this state, oldest first.
-    pub(crate) fn ids_in_state(&self, kind: Kind, state: i64) -> Result<Vec<i64>, DbError> {
+    pub(crate) fn ids_in_state(&self, kind: ObjectKind, state: i64) -> Result<Vec<i64>, DbError> {
         let sql = format!(
             "SELECT oid FROM {} WHERE state = {state} ORDER BY oid",
             kind.table
@@ -62,7 +62,7 @@ impl Store {
         last.and_then(|oid| oid.parse().ok()).unwrap_or(-1)
     }
 
-    pub(crate) fn next_id(&self, kind: Kind) -> Result<i64, DbError> {
+    pub(crate) fn next_id(&self, kind: ObjectKind) -> Result<i64, DbError> {
         let next = self.last_id(kind.table) + 1;
         self.set_last_id(kind.table, next)?;
         Ok(next)
@@ -76,7 +76,7 @@ impl Store {
     }
 
     /// Writes a new object. After a failure its id is used again, but never 0 (7.4.0, `PoolSQL::allocate`).
-    pub(crate) fn insert(&self, kind: Kind, body: &Element) -> Result<(), DbError> {
+    pub(crate) fn insert(&self, kind: ObjectKind, body: &Element) -> Result<(), DbError> {
         self.insert_all(kind, std::slice::from_ref(body))
             .inspect_err(|_| {
                 let _ = self.set_last_id(kind.table, (body.number_at("ID").unwrap_or(0) - 1).max(0));
@@ -84,7 +84,7 @@ impl Store {
     }
 
     /// Writes new objects; user and group are those of the bodies.
-    pub(crate) fn insert_all(&self, kind: Kind, bodies: &[Element]) -> Result<(), DbError> {
+    pub(crate) fn insert_all(&self, kind: ObjectKind, bodies: &[Element]) -> Result<(), DbError> {
         let rows = bodies.iter().map(|body| {
             let number = |name| body.number_at(name).unwrap_or(0).to_string();
             let mut row = columns(kind, body);
@@ -121,7 +121,7 @@ impl Store {
     }
 
     /// Writes the changed body of an object.
-    pub(crate) fn update(&self, kind: Kind, body: &Element) -> Result<(), DbError> {
+    pub(crate) fn update(&self, kind: ObjectKind, body: &Element) -> Result<(), DbError> {
         let columns = columns(kind, body);
         let names: Vec<String> = columns.iter().map(|(name, _)| format!("{name} = ?")).collect();
         let sql = format!("UPDATE {} SET {} WHERE oid = ?", kind.table, names.join(", "));
@@ -130,7 +130,7 @@ impl Store {
         self.db.run(&sql, &parameters)
     }
 
-    pub(crate) fn delete(&self, kind: Kind, oid: i64) -> Result<(), DbError> {
+    pub(crate) fn delete(&self, kind: ObjectKind, oid: i64) -> Result<(), DbError> {
         self.db.run(
             &format!("DELETE FROM {} WHERE oid = ?", kind.table),
             &[&oid.to_string()],
@@ -148,7 +148,7 @@ impl Store {
 pub(crate) type Row = Vec<(&'static str, String)>;
 
 /// The body, and the columns that repeat a part of it.
-fn columns(kind: Kind, body: &Element) -> Row {
+fn columns(kind: ObjectKind, body: &Element) -> Row {
     let number = |name, default: i64| body.number_at(name).unwrap_or(default).to_string();
     let mut columns = vec![("name", body.text_at("NAME").to_owned()), ("body", body.render())];
     match kind.table {

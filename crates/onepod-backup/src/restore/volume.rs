@@ -117,7 +117,9 @@ impl Staged {
             let aside = to.join(format!("stale-{}", files::stamp()));
             let replaced = (self.existing == Existing::Replaced).then_some(aside.as_path());
             kept += install_files::merge_files(from, to, replaced)?;
-            asides.extend(aside.exists().then_some(aside));
+            if aside.exists() {
+                asides.push(aside);
+            }
             Ok::<_, FileError>(())
         };
         for mount in &self.mounts {

@@ -7,7 +7,7 @@ const LENGTH_DELIMITED: u64 = 2;
 
 /// The type of a field: `string`, `int32`, `sint32`, `bool` or `repeated int32`.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Kind {
+pub(super) enum FieldType {
     Text,
     Int,
     Sint,
@@ -37,32 +37,32 @@ impl Field<'_> {
 
 /// Reads a request whose fields have these types. Returns `None` for any other request: to ignore the new field of
 /// a later release could change the meaning of the call.
-pub(super) fn read<'a>(frame: &'a [u8], kinds: &[Kind]) -> Option<Vec<Field<'a>>> {
+pub(super) fn read<'a>(frame: &'a [u8], kinds: &[FieldType]) -> Option<Vec<Field<'a>>> {
     let (length, mut rest) = frame.strip_prefix(&[0])?.split_first_chunk()?;
     if u32::try_from(rest.len()) != Ok(u32::from_be_bytes(*length)) {
         return None;
     }
     // A message leaves out the fields that have these values.
     let defaults = kinds.iter().map(|kind| match kind {
-        Kind::Text => Field::Text(""),
-        Kind::Int | Kind::Sint => Field::Int(0),
-        Kind::Bool => Field::Bool(false),
-        Kind::Ints => Field::Ints(Vec::new()),
+        FieldType::Text => Field::Text(""),
+        FieldType::Int | FieldType::Sint => Field::Int(0),
+        FieldType::Bool => Field::Bool(false),
+        FieldType::Ints => Field::Ints(Vec::new()),
     });
     let mut fields: Vec<Field<'_>> = defaults.collect();
     while !rest.is_empty() {
         let tag = take_varint(&mut rest)?;
         let index = usize::try_from(tag >> 3).ok()?.checked_sub(1)?;
         *fields.get_mut(index)? = match (kinds.get(index)?, tag & 7) {
-            (Kind::Text, LENGTH_DELIMITED) => Field::Text(str::from_utf8(take_bytes(&mut rest)?).ok()?),
-            (Kind::Int, VARINT) => Field::Int(take_int(&mut rest)?),
-            (Kind::Sint, VARINT) => {
+            (FieldType::Text, LENGTH_DELIMITED) => Field::Text(str::from_utf8(take_bytes(&mut rest)?).ok()?),
+            (FieldType::Int, VARINT) => Field::Int(take_int(&mut rest)?),
+            (FieldType::Sint, VARINT) => {
                 let zigzag = take_varint(&mut rest)?;
                 let half = i32::try_from(zigzag / 2).ok()?;
                 Field::Int(if zigzag % 2 == 0 { half } else { -half - 1 })
             }
-            (Kind::Bool, VARINT) => Field::Bool(take_varint(&mut rest)? != 0),
-            (Kind::Ints, LENGTH_DELIMITED) => {
+            (FieldType::Bool, VARINT) => Field::Bool(take_varint(&mut rest)? != 0),
+            (FieldType::Ints, LENGTH_DELIMITED) => {
                 let mut packed = take_bytes(&mut rest)?;
                 let mut numbers = Vec::new();
                 while !packed.is_empty() {
@@ -130,7 +130,13 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [Kind; 5] = [Kind::Text, Kind::Int, Kind::Sint, Kind::Bool, Kind::Ints];
+    const KINDS: [FieldType; 5] = [
+        FieldType::Text,
+        FieldType::Int,
+        FieldType::Sint,
+        FieldType::Bool,
+        FieldType::Ints,
+    ];
 
     #[test]
     fn reads_each_type_and_refuses_an_unknown_field() {
@@ -154,8 +160,8 @@ mod tests {
 
         #[test]
         fn a_response_has_its_value_in_the_first_field(id in any::<i32>(), text in ".{0,200}") {
-            assert_eq!(read(&with_id(id), &[Kind::Int]).unwrap(), [Field::Int(id)]);
-            assert_eq!(read(&with_text(&text), &[Kind::Text]).unwrap(), [Field::Text(&text)]);
+            assert_eq!(read(&with_id(id), &[FieldType::Int]).unwrap(), [Field::Int(id)]);
+            assert_eq!(read(&with_text(&text), &[FieldType::Text]).unwrap(), [Field::Text(&text)]);
         }
     }
 }

@@ -2,16 +2,16 @@
 //!
 //! Sources, 7.2.0 and 7.4.0: the requests with `fed_master_only` in `src/rm/grpc`, and `src/client/ClientGRPC.cc`.
 
-use super::message::Kind::{self, Bool, Int, Ints, Sint, Text};
+use super::message::FieldType::{self, Bool, Int, Ints, Sint, Text};
 
 /// The only one of these methods that answers with a text instead of an id.
 pub(super) const LOGIN: &str = "one.user.login";
 
-const CHMOD: &[Kind] = &[Int, Sint, Sint, Sint, Sint, Sint, Sint, Sint, Sint, Sint];
+const CHMOD: &[FieldType] = &[Int, Sint, Sint, Sint, Sint, Sint, Sint, Sint, Sint, Sint];
 
 /// The XML-RPC method for a path such as `/one.user.UserService/Login`, and its parameters after the session.
 /// The fields of the gRPC request are numbered in the same order.
-pub(super) fn find(path: &str) -> Option<(&'static str, &'static [Kind])> {
+pub(super) fn find(path: &str) -> Option<(&'static str, &'static [FieldType])> {
     let (service, method) = path.strip_prefix("/one.")?.split_once('/')?;
     let (package, _) = service.split_once('.')?;
     Some(match (package, method) {

@@ -11,7 +11,7 @@ use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 
 use crate::FrontEnd;
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::vm::{Vm, disk};
 
 const READ_TIMEOUT: Duration = Duration::from_hours(12);
@@ -30,7 +30,7 @@ pub(super) async fn is_in_image(
         return Ok(false);
     };
     let location = match &guest.place {
-        Place::Aside(directory) => directory.clone(),
+        Whereabouts::Aside(directory) => directory.clone(),
         _ => front_end.datastore_location()?,
     };
     let copy = format!("{location}/{datastore}/{}/disk.{id}", guest.id);

@@ -7,7 +7,7 @@ use onepod_database::ids::VMS;
 use onepod_os::error::BoxError;
 
 use super::{images, networks};
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::vm::of_history;
 use crate::{FrontEnd, history};
 
@@ -43,7 +43,7 @@ pub(super) async fn statements(
     }
     let (state, lcm_state, action) = match guest.place {
         _ if guest.is_running => (State::Active, LcmState::Running, Action::None),
-        Place::Host(_) => (State::Poweroff, LcmState::LcmInit, Action::Poweroff),
+        Whereabouts::Host(_) => (State::Poweroff, LcmState::LcmInit, Action::Poweroff),
         // Without this action in its history, the next deployment would replace its disks by fresh ones.
         _ => (State::Undeployed, LcmState::LcmInit, Action::Undeploy),
     };

@@ -1,8 +1,8 @@
 //! Decides about one virtual machine of the database, given the likeliest news of its guest. Pure.
 
-use crate::difference::Kind;
+use crate::difference::DifferenceKind;
 use crate::disks;
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::record::Record;
 use crate::vm::{Operation, Vm};
 
@@ -12,7 +12,7 @@ pub(super) enum Verdict {
     Unverified,
     /// The same on a host that the administrator has set offline. No answer is expected, so the virtual machine is not locked.
     Offline,
-    Differs(Kind, Vec<String>),
+    Differs(DifferenceKind, Vec<String>),
 }
 
 pub(super) fn judge(vm: &Vm, seen: Option<&Guest>, record: &Record) -> Verdict {
@@ -20,7 +20,7 @@ pub(super) fn judge(vm: &Vm, seen: Option<&Guest>, record: &Record) -> Verdict {
         return Verdict::Confirmed;
     }
     let Some(seen) = seen else {
-        let was_never_deployed = vm.guest.place == Place::Nowhere && record.silent.is_empty();
+        let was_never_deployed = vm.guest.place == Whereabouts::Nowhere && record.silent.is_empty();
         return if was_never_deployed {
             Verdict::Confirmed
         } else {
@@ -28,13 +28,13 @@ pub(super) fn judge(vm: &Vm, seen: Option<&Guest>, record: &Record) -> Verdict {
         };
     };
     if !is_in_place(seen, vm) || record.adopting.contains(&seen.id) {
-        return Verdict::Differs(Kind::Moved, Vec::new());
+        return Verdict::Differs(DifferenceKind::Moved, Vec::new());
     }
     if let Some(reason) = other_state(seen, vm) {
-        return Verdict::Differs(Kind::Moved, vec![reason.to_owned()]);
+        return Verdict::Differs(DifferenceKind::Moved, vec![reason.to_owned()]);
     }
     // Development build 6 has stored its sightings without their disks.
-    if !seen.is_observed() && seen.place != Place::Nowhere && unexamined_host(vm, record).is_none() {
+    if !seen.is_observed() && seen.place != Whereabouts::Nowhere && unexamined_host(vm, record).is_none() {
         return Verdict::Unverified;
     }
     if !proves_its_place(seen, vm, record) {
@@ -49,13 +49,13 @@ pub(super) fn judge(vm: &Vm, seen: Option<&Guest>, record: &Record) -> Verdict {
     }
     match other_devices(seen, vm, record) {
         reasons if reasons.is_empty() => Verdict::Confirmed,
-        reasons => Verdict::Differs(Kind::Changed, reasons),
+        reasons => Verdict::Differs(DifferenceKind::Changed, reasons),
     }
 }
 
 pub(crate) fn is_in_place(seen: &Guest, vm: &Vm) -> bool {
     let own = &vm.guest;
-    let is_deployed = |place: &Place| matches!(place, Place::Host(_) | Place::FrontEnd);
+    let is_deployed = |place: &Whereabouts| matches!(place, Whereabouts::Host(_) | Whereabouts::FrontEnd);
     // A folder on a shared file system is in every place, and a later `vm.xml` then shows only a boot that has ended.
     let is_shared =
         !seen.is_running && !vm.has_moving_folder && is_deployed(&seen.place) && is_deployed(&own.place);
@@ -98,7 +98,7 @@ fn without_proof(vm: &Vm, record: &Record) -> Verdict {
     match unexamined_host(vm, record) {
         Some(host) if record.silent.contains_key(host) || vm.operation.is_some() => Verdict::Unverified,
         Some(_) => Verdict::Offline,
-        None => Verdict::Differs(Kind::Missing, Vec::new()),
+        None => Verdict::Differs(DifferenceKind::Missing, Vec::new()),
     }
 }
 

@@ -9,9 +9,9 @@ use crate::storage::domain::{Domain, Interface};
 /// A capital letter runs on that host, a small one is off there, `f` is undeployed, and `-` was never deployed.
 fn guest(code: char) -> Guest {
     let place = match code {
-        '-' => Place::Nowhere,
-        'f' => Place::FrontEnd,
-        host => Place::Host(host.to_ascii_lowercase().into()),
+        '-' => Whereabouts::Nowhere,
+        'f' => Whereabouts::FrontEnd,
+        host => Whereabouts::Host(host.to_ascii_lowercase().into()),
     };
     Guest {
         place,
@@ -51,13 +51,13 @@ fn vm(code: char, has_moving_folder: bool) -> Vm {
     }
 }
 
-fn kind(record: &Record) -> Option<Kind> {
+fn kind(record: &Record) -> Option<DifferenceKind> {
     record.differences.first().map(|difference| difference.kind)
 }
 
 #[test]
 fn each_way_to_differ_has_its_kind() {
-    use Kind::{Missing, Moved, Unknown};
+    use DifferenceKind::{Missing, Moved, Unknown};
     for (own, seen, silent, expected) in [
         ("A", "A", "b", None),
         ("A", "a", "b", None),
@@ -87,8 +87,8 @@ fn each_way_to_differ_has_its_kind() {
 #[test]
 fn the_domain_decides_about_interfaces_and_not_an_old_vm_xml() {
     for (own, live, expected) in [
-        (None, Some(1), Some(Kind::Changed)),
-        (Some(1), None, Some(Kind::Changed)),
+        (None, Some(1), Some(DifferenceKind::Changed)),
+        (Some(1), None, Some(DifferenceKind::Changed)),
         (None, None, None),
     ] {
         let interface = |mac| Interface {
@@ -166,7 +166,7 @@ fn the_replaced_database_shows_a_disk_that_was_exchanged_for_a_like_one() {
     };
     assert!(matches!(
         judge(&own, Some(&guest('A')), &record),
-        Verdict::Differs(Kind::Changed, _)
+        Verdict::Differs(DifferenceKind::Changed, _)
     ));
 }
 
@@ -175,7 +175,7 @@ fn a_change_that_build_6_has_found_stays_until_its_host_answers_again() {
     let mut record = compare(Some(vm('A', true)), vec![guest('A').unobserved()], "");
     assert_eq!((kind(&record), &record.unverified), (None, &[0].into()));
     record.differences.push(Difference {
-        kind: Kind::Changed,
+        kind: DifferenceKind::Changed,
         guest: guest('A'),
         expected: guest('A').place,
         reasons: Vec::new(),
@@ -187,7 +187,7 @@ fn a_change_that_build_6_has_found_stays_until_its_host_answers_again() {
             ..Known::default()
         },
     );
-    assert_eq!(kind(&record), Some(Kind::Changed));
+    assert_eq!(kind(&record), Some(DifferenceKind::Changed));
 }
 
 #[test]
@@ -216,7 +216,7 @@ fn a_guest_is_locked_until_its_disks_are_compared() {
 #[test]
 fn the_record_does_not_grow_with_the_hosts_that_see_a_folder() {
     let copies = (0..125).map(|host| Guest {
-        place: Place::Host(host.to_string()),
+        place: Whereabouts::Host(host.to_string()),
         ..guest('b')
     });
     assert_eq!(
@@ -259,7 +259,7 @@ proptest! {
         let seen = all.chars().filter(|code| !silent.contains(code.to_ascii_lowercase()));
         let record = compare(Some(vm(own, !is_shared)), seen.map(guest).collect(), &silent);
         prop_assert!(record.unconfirmed.contains(&0));
-        let is_locked = matches!(kind(&record), Some(Kind::Moved | Kind::Missing));
+        let is_locked = matches!(kind(&record), Some(DifferenceKind::Moved | DifferenceKind::Missing));
         prop_assert!(is_locked || record.unverified.contains(&0));
     }
 }

@@ -4,7 +4,7 @@
 use std::cmp::Ordering;
 
 use super::found::Found;
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::record::Record;
 use crate::storage::folder::DiskFile;
 use crate::vm::Vm;
@@ -39,7 +39,7 @@ pub(super) fn predates(found: &Found<'_>, vm: &Vm, seen: &Guest, record: &Record
     let stamp = unused_copy(found).filter(is_id_free).and_then(|file| file.stamp);
     // A new disk can have the modification time of its image. On the front-end, a restore renews the inodes.
     stamp.is_some_and(|stamp| match seen.place {
-        Place::Host(_) => stamp.changed <= vm.last_event,
+        Whereabouts::Host(_) => stamp.changed <= vm.last_event,
         _ => stamp.modified <= vm.last_event,
     })
 }

@@ -9,7 +9,7 @@ use onepod_database::ids::{self, NETWORKS, SECURITY_GROUPS, VMS};
 use onepod_os::error::{BoxError, fail};
 use serde::Deserialize;
 
-use crate::guest::{Guest, Place};
+use crate::guest::{Guest, Whereabouts};
 use crate::storage::folder::{DiskFile, Folder, image_name};
 use crate::text::bounded;
 use crate::vm::Vm;
@@ -58,14 +58,14 @@ pub(super) struct Directory {
 /// What a `vm.xml` says about the last boot.
 #[derive(Debug, Default)]
 struct Boot {
-    place: Place,
+    place: Whereabouts,
     macs: Vec<u64>,
 }
 
 /// What one place has.
 #[derive(Debug, Default)]
 pub(crate) struct Answer {
-    place: Place,
+    place: Whereabouts,
     wanted: Vec<i32>,
     pub(crate) guests: Vec<Guest>,
     pub(crate) highest_ids: Counters,
@@ -81,7 +81,7 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    pub(super) fn new(place: Place, wanted: &[i32]) -> Self {
+    pub(super) fn new(place: Whereabouts, wanted: &[i32]) -> Self {
         Self {
             place,
             wanted: wanted.to_vec(),

@@ -59,7 +59,7 @@ fn ask(location: &TempDir, host: &str, request: Request<'_>) -> Answer {
         location,
         r#"echo Welcome; cat script | PATH="$PWD:$PATH" ruby - "$PWD/""#,
     );
-    let mut answer = Answer::new(Place::Host(host.to_owned()), &[]);
+    let mut answer = Answer::new(Whereabouts::Host(host.to_owned()), &[]);
     assert!(output.lines().any(|line| answer.add(line)), "{output}");
     answer
 }

@@ -36,12 +36,12 @@ struct Edge {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum ColumnItem {
     Box(usize),
     Lane(Edge),
 }
 
-impl Place {
+impl ColumnItem {
     fn height(self) -> f64 {
         match self {
             Self::Box(_) => ROW_HEIGHT,
@@ -52,11 +52,11 @@ impl Place {
 
 impl Edge {
     /// The place that the arrow has in a column between its ends.
-    fn place(self, column: usize) -> Place {
+    fn place(self, column: usize) -> ColumnItem {
         match self.columns {
-            (first, _) if column == first => Place::Box(self.from),
-            (_, last) if column == last => Place::Box(self.to),
-            _ => Place::Lane(self),
+            (first, _) if column == first => ColumnItem::Box(self.from),
+            (_, last) if column == last => ColumnItem::Box(self.to),
+            _ => ColumnItem::Lane(self),
         }
     }
 }
@@ -80,7 +80,7 @@ pub(super) fn draw(nodes: &[Node<'_>]) -> Markup {
             }
             @for (column, (left, width)) in layout.columns.iter().zip(&layout.sides) {
                 @for (place, middle) in middles(column, layout.height) {
-                    @if let Place::Box(node) = place {
+                    @if let ColumnItem::Box(node) = place {
                         @if let Some(node) = nodes.get(node) { (draw_box(node, *left, middle - BOX_HEIGHT / 2.0, *width)) }
                     }
                 }
@@ -122,7 +122,7 @@ fn describe(nodes: &[Node<'_>]) -> String {
 #[derive(Debug)]
 struct Layout {
     /// Places from top to bottom.
-    columns: Vec<Vec<Place>>,
+    columns: Vec<Vec<ColumnItem>>,
     edges: Vec<Edge>,
     /// Left side and width of each column.
     sides: Vec<(f64, f64)>,
@@ -134,16 +134,16 @@ impl Layout {
     fn new(nodes: &[Node<'_>]) -> Self {
         let column_of = column_of_each(nodes);
         let edges = without_implied(&edges(nodes, &column_of));
-        let mut columns: Vec<Vec<Place>> = Vec::new();
+        let mut columns: Vec<Vec<ColumnItem>> = Vec::new();
         for column in 0..column_of.iter().max().map_or(0, |last| last + 1) {
             let boxes = column_of.iter().enumerate();
-            let boxes = boxes.filter_map(|(node, of)| (*of == column).then_some(Place::Box(node)));
+            let boxes = boxes.filter_map(|(node, of)| (*of == column).then_some(ColumnItem::Box(node)));
             let lanes = edges
                 .iter()
                 .filter(|edge| edge.columns.0 < column && column < edge.columns.1);
-            let mut places: Vec<Place> = boxes.chain(lanes.copied().map(Place::Lane)).collect();
+            let mut places: Vec<ColumnItem> = boxes.chain(lanes.copied().map(ColumnItem::Lane)).collect();
             if let Some(before) = columns.last() {
-                let before: Vec<(Place, f64)> = middles(before, 0.0).collect();
+                let before: Vec<(ColumnItem, f64)> = middles(before, 0.0).collect();
                 places.sort_by_cached_key(|place| wanted_height(*place, column, &edges, &before));
             }
             columns.push(places);
@@ -163,8 +163,8 @@ impl Layout {
         let mut left = MARGIN;
         for column in &self.columns {
             let names = column.iter().filter_map(|place| match place {
-                Place::Box(node) => Some(nodes.get(*node)?.unit.name.chars().count()),
-                Place::Lane(_) => None,
+                ColumnItem::Box(node) => Some(nodes.get(*node)?.unit.name.chars().count()),
+                ColumnItem::Lane(_) => None,
             });
             let width = 26.0 + LETTER_WIDTH * as_f64(names.max().unwrap_or(0).max(8)) + 12.0;
             self.sides.push((left, width));
@@ -207,7 +207,7 @@ impl Layout {
 }
 
 /// Each place with the height of its middle, when the column is centred in a picture of this height.
-fn middles(column: &[Place], height: f64) -> impl Iterator<Item = (Place, f64)> {
+fn middles(column: &[ColumnItem], height: f64) -> impl Iterator<Item = (ColumnItem, f64)> {
     let total: f64 = column.iter().map(|place| place.height()).sum();
     let mut top = (height - total) / 2.0;
     column.iter().map(move |place| {
@@ -218,7 +218,7 @@ fn middles(column: &[Place], height: f64) -> impl Iterator<Item = (Place, f64)> 
 
 /// The mean height of what a place is connected with in the column before, in whole pixels.
 #[expect(clippy::cast_possible_truncation, reason = "heights of a picture")]
-fn wanted_height(place: Place, column: usize, edges: &[Edge], before: &[(Place, f64)]) -> i64 {
+fn wanted_height(place: ColumnItem, column: usize, edges: &[Edge], before: &[(ColumnItem, f64)]) -> i64 {
     let connected: Vec<f64> = edges
         .iter()
         .filter(|edge| edge.columns.0 < column && column <= edge.columns.1 && edge.place(column) == place)

@@ -65,15 +65,16 @@ pub(crate) fn of_member(
     let mut verdicts = vec![(Check::Ssh, login(facts.err(), &host.name))];
     if let Ok(facts) = facts {
         let has_libvirt = host.driver().is_some();
-        verdicts.extend(
-            (has_libvirt || facts.is_package_too_old())
-                .then(|| (Check::Version, version(facts, &host.name, &front_end.release))),
-        );
+        if has_libvirt || facts.is_package_too_old() {
+            verdicts.push((Check::Version, version(facts, &host.name, &front_end.release)));
+        }
         // monitord is about to copy them to a new host.
-        verdicts.extend(
-            (host.state != HostState::Init).then(|| (Check::Remotes, remotes(facts, &host.name, front_end))),
-        );
-        verdicts.extend(has_libvirt.then(|| (Check::Libvirt, libvirt(facts, &host.name))));
+        if host.state != HostState::Init {
+            verdicts.push((Check::Remotes, remotes(facts, &host.name, front_end)));
+        }
+        if has_libvirt {
+            verdicts.push((Check::Libvirt, libvirt(facts, &host.name)));
+        }
         verdicts.push((
             Check::SshToFrontEnd,
             ssh_to_front_end(facts, &host.name, front_end),

@@ -247,7 +247,9 @@ mod tests {
                 } else {
                     HostState::Error
                 };
-                contacts.extend((kind == 'p').then_some((id, Contact::PoweredOff)));
+                if kind == 'p' {
+                    contacts.insert(id, Contact::PoweredOff);
+                }
             }
             let (candidates, majority) = electorate(&Member::example(0), &members, &contacts);
             let answers = stream::iter(candidates).map(|name| async move {

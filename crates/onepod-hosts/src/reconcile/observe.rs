@@ -8,7 +8,7 @@ use onepod_status::hosts::FencingState;
 use tokio::time::{Instant, timeout};
 
 use super::decide::{Drift, Observation};
-use super::report::Report;
+use super::report::HostReport;
 use super::{Cloud, Shared};
 use crate::check::probe::{self, Facts};
 use crate::check::{Check, FrontEnd, Outcome, verdict};
@@ -31,7 +31,7 @@ pub(super) struct Look<'a> {
 }
 
 impl Look<'_> {
-    pub(super) async fn take(&self) -> (Observation, Report) {
+    pub(super) async fn take(&self) -> (Observation, HostReport) {
         let (member, contacts) = (self.member, self.shared.contacts());
         let witnesses = Witnesses::of(
             member,
@@ -45,11 +45,11 @@ impl Look<'_> {
             self.log_in(),
             OptionFuture::from(self.suspected.map(|_| witnesses.sample()))
         );
-        let mut report = Report {
+        let mut report = HostReport {
             request: self.cloud.requested.get(&member.host.id).copied(),
             verdicts: verdict::of_member(facts.as_ref().map_err(String::as_str), member, self.front_end),
             contact: Contact::NoLogin,
-            ..Report::default()
+            ..HostReport::default()
         };
         report
             .verdicts
@@ -133,7 +133,7 @@ impl Look<'_> {
         Contact::Silent
     }
 
-    fn drift(&self, facts: &Facts, report: &Report) -> Drift {
+    fn drift(&self, facts: &Facts, report: &HostReport) -> Drift {
         let fails = |probe| facts.failure(probe).is_some();
         let counts = |check| !self.member.skipped.contains(&check);
         // The address of a former node can still lead here, until that node goes.

@@ -10,7 +10,7 @@ use crate::check::{self, Check, Outcome, Verdict};
 use crate::fencing::witnesses::Contact;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Report {
+pub(super) struct HostReport {
     /// The request that this answers.
     pub(super) request: Option<u64>,
     pub(super) contact: Contact,
@@ -24,7 +24,7 @@ pub(super) struct Report {
 }
 
 /// Only changes are logged.
-impl Report {
+impl HostReport {
     pub(super) fn log_verdicts(&self, before: &Self, name: &str) {
         for (check, verdict) in &self.verdicts {
             if before.verdicts.iter().all(|(earlier, _)| earlier != check) {
@@ -47,7 +47,7 @@ impl Report {
     }
 }
 
-pub(super) fn are_current(cloud: &Cloud, reports: &BTreeMap<i32, Report>) -> bool {
+pub(super) fn are_current(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>) -> bool {
     let mut managed = cloud.members.iter().filter(|(_, member)| member.is_managed());
     managed.all(|(id, _)| {
         reports
@@ -56,7 +56,7 @@ pub(super) fn are_current(cloud: &Cloud, reports: &BTreeMap<i32, Report>) -> boo
     })
 }
 
-pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, Report>, outdated_guests: &[i32]) -> HostsView {
+pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>, outdated_guests: &[i32]) -> HostsView {
     let mut view = HostsView::default();
     for (id, member) in cloud.members.iter() {
         let report = reports.get(id);

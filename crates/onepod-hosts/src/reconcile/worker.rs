@@ -12,7 +12,7 @@ use super::decide::{Action, Memory, Observation, Repair, Situation, decide};
 use super::heartbeat::Heartbeat;
 use super::observe::Look;
 use super::pod::Pod;
-use super::report::Report;
+use super::report::HostReport;
 use super::requests::look_again;
 use super::{Cloud, Shared};
 use crate::check::{Check, FrontEnd};
@@ -29,7 +29,7 @@ struct Worker<'a> {
     shared: &'a Shared,
     pod: &'a dyn Pod,
     memory: Memory,
-    report: Report,
+    report: HostReport,
     heartbeat_lost: Option<Instant>,
     has_heartbeat: bool,
     resumed: Resumed,
@@ -62,7 +62,7 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
         shared,
         pod,
         memory: Memory::default(),
-        report: Report::default(),
+        report: HostReport::default(),
         heartbeat_lost: None,
         has_heartbeat: false,
         resumed: Resumed::new(),

@@ -8,7 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde_json::json;
 
-use super::objects::{Id, Kind, Object};
+use super::objects::{Id, Object, ResourceKind};
 use super::release::Release;
 use super::trial::is_ready;
 use super::upgrade::{COMPONENT, Replacement, Upgrade};
@@ -89,13 +89,15 @@ async fn complete(new: &mut Workload, release: &Release, namespace: &Namespace) 
 
 async fn get(id: &Id, namespace: &Namespace) -> Result<Option<Object>, RequestError> {
     Ok(match id.kind {
-        Kind::ConfigMap => namespace
+        ResourceKind::ConfigMap => namespace
             .get(&id.name)
             .await?
             .map(Box::new)
             .map(Object::ConfigMap),
-        Kind::Secret => namespace.get(&id.name).await?.map(Box::new).map(Object::Secret),
-        Kind::PersistentVolumeClaim => namespace.get(&id.name).await?.map(Box::new).map(Object::Claim),
+        ResourceKind::Secret => namespace.get(&id.name).await?.map(Box::new).map(Object::Secret),
+        ResourceKind::PersistentVolumeClaim => {
+            namespace.get(&id.name).await?.map(Box::new).map(Object::Claim)
+        }
     })
 }
 

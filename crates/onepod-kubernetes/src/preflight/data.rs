@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use onepod_database::local_files::LocalFile;
 use onepod_os::format;
 
-use super::objects::{Id, Kind, Object};
+use super::objects::{Id, Object, ResourceKind};
 use super::upgrade::Upgrade;
 use super::workload::{Component, Side};
 use super::{Finding, references};
@@ -221,7 +221,7 @@ fn deletions(upgrade: &Upgrade<'_>, intent: &Intent<'_>) -> Vec<Finding> {
         }
     }
     let refusal = |id: &Id| {
-        let content = if id.kind == Kind::PersistentVolumeClaim {
+        let content = if id.kind == ResourceKind::PersistentVolumeClaim {
             " with its data"
         } else {
             ", which the new pod needs"

@@ -7,13 +7,13 @@ use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
+pub(super) enum ResourceKind {
     ConfigMap,
     Secret,
     PersistentVolumeClaim,
 }
 
-impl Kind {
+impl ResourceKind {
     pub(super) fn named(self, name: &str) -> Id {
         Id {
             kind: self,
@@ -24,7 +24,7 @@ impl Kind {
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Id {
-    pub(super) kind: Kind,
+    pub(super) kind: ResourceKind,
     pub(super) name: String,
 }
 
@@ -32,9 +32,9 @@ impl Id {
     /// The name in messages and in the value `upgrade.abandon`.
     pub(super) fn place(&self) -> String {
         let kind = match self.kind {
-            Kind::ConfigMap => "configmap",
-            Kind::Secret => "secret",
-            Kind::PersistentVolumeClaim => "claim",
+            ResourceKind::ConfigMap => "configmap",
+            ResourceKind::Secret => "secret",
+            ResourceKind::PersistentVolumeClaim => "claim",
         };
         format!("{kind}/{}", self.name)
     }
@@ -64,9 +64,9 @@ impl Object {
 
     pub(super) fn id(&self) -> Id {
         let kind = match self {
-            Self::ConfigMap(_) => Kind::ConfigMap,
-            Self::Secret(_) => Kind::Secret,
-            Self::Claim(_) => Kind::PersistentVolumeClaim,
+            Self::ConfigMap(_) => ResourceKind::ConfigMap,
+            Self::Secret(_) => ResourceKind::Secret,
+            Self::Claim(_) => ResourceKind::PersistentVolumeClaim,
         };
         kind.named(self.metadata().name.as_deref().unwrap_or_default())
     }

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{Container, KeyToPath, PodSpec, Volume};
 
-use super::objects::{Id, Kind};
+use super::objects::{Id, ResourceKind};
 
 pub(super) struct Reference {
     pub(super) id: Id,
@@ -51,10 +51,22 @@ fn visit_pod(spec: &mut PodSpec, visitor: &mut Visitor<'_>) {
 fn visit_container(container: &mut Container, visitor: &mut Visitor<'_>) {
     for source in container.env_from.iter_mut().flatten() {
         if let Some(map) = &mut source.config_map_ref {
-            visit(Kind::ConfigMap, &mut map.name, None, map.optional, visitor);
+            visit(
+                ResourceKind::ConfigMap,
+                &mut map.name,
+                None,
+                map.optional,
+                visitor,
+            );
         }
         if let Some(secret) = &mut source.secret_ref {
-            visit(Kind::Secret, &mut secret.name, None, secret.optional, visitor);
+            visit(
+                ResourceKind::Secret,
+                &mut secret.name,
+                None,
+                secret.optional,
+                visitor,
+            );
         }
     }
     let only = |key: &str| {
@@ -71,7 +83,7 @@ fn visit_container(container: &mut Container, visitor: &mut Visitor<'_>) {
     {
         if let Some(map) = &mut source.config_map_key_ref {
             visit(
-                Kind::ConfigMap,
+                ResourceKind::ConfigMap,
                 &mut map.name,
                 only(&map.key),
                 map.optional,
@@ -80,7 +92,7 @@ fn visit_container(container: &mut Container, visitor: &mut Visitor<'_>) {
         }
         if let Some(secret) = &mut source.secret_key_ref {
             visit(
-                Kind::Secret,
+                ResourceKind::Secret,
                 &mut secret.name,
                 only(&secret.key),
                 secret.optional,
@@ -93,7 +105,7 @@ fn visit_container(container: &mut Container, visitor: &mut Visitor<'_>) {
 fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
     if let Some(claim) = &mut volume.persistent_volume_claim {
         visit(
-            Kind::PersistentVolumeClaim,
+            ResourceKind::PersistentVolumeClaim,
             &mut claim.claim_name,
             None,
             None,
@@ -102,7 +114,7 @@ fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
     }
     if let Some(map) = &mut volume.config_map {
         visit(
-            Kind::ConfigMap,
+            ResourceKind::ConfigMap,
             &mut map.name,
             map.items.clone(),
             map.optional,
@@ -112,7 +124,13 @@ fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
     if let Some(secret) = &mut volume.secret
         && let Some(name) = &mut secret.secret_name
     {
-        visit(Kind::Secret, name, secret.items.clone(), secret.optional, visitor);
+        visit(
+            ResourceKind::Secret,
+            name,
+            secret.items.clone(),
+            secret.optional,
+            visitor,
+        );
     }
     for source in volume
         .projected
@@ -121,7 +139,7 @@ fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
     {
         if let Some(map) = &mut source.config_map {
             visit(
-                Kind::ConfigMap,
+                ResourceKind::ConfigMap,
                 &mut map.name,
                 map.items.clone(),
                 map.optional,
@@ -130,7 +148,7 @@ fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
         }
         if let Some(secret) = &mut source.secret {
             visit(
-                Kind::Secret,
+                ResourceKind::Secret,
                 &mut secret.name,
                 secret.items.clone(),
                 secret.optional,
@@ -141,7 +159,7 @@ fn visit_volume(volume: &mut Volume, visitor: &mut Visitor<'_>) {
 }
 
 fn visit(
-    kind: Kind,
+    kind: ResourceKind,
     name: &mut String,
     items: Option<Vec<KeyToPath>>,
     optional: Option<bool>,

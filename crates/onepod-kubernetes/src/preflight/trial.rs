@@ -18,11 +18,11 @@ use self::runner::{Patience, Runner};
 use self::start::{SKIP_ANNOTATION, Start};
 use super::data::{Content, Search, UNTRIED_PASSWORD};
 use super::database::Login;
-use super::objects::{Id, Kind, Object};
+use super::objects::{Id, Object, ResourceKind};
 use super::outcome::Outcome;
 use super::upgrade::{Replacement, Upgrade};
 use super::workload::{self, Component, Side, Workload};
-use super::{Finding, Report, references};
+use super::{Finding, JobLog, references};
 use crate::namespace::Namespace;
 
 mod gaps;
@@ -44,7 +44,7 @@ pub(super) struct Trials<'a> {
     /// oneadmin's password in the trials, and the name of its Secret.
     password: String,
     secret: OnceCell<String>,
-    report: Report,
+    report: JobLog,
 }
 
 impl<'a> Trials<'a> {
@@ -53,7 +53,7 @@ impl<'a> Trials<'a> {
         namespace: &'a Namespace,
         job: &'a Pod,
         deadline: Instant,
-        report: Report,
+        report: JobLog,
     ) -> Self {
         Self {
             upgrade,
@@ -337,7 +337,7 @@ impl<'a> Trials<'a> {
             .find_map(|reference| {
                 let id = &reference.id;
                 if reference.is_optional
-                    || id.kind == Kind::PersistentVolumeClaim
+                    || id.kind == ResourceKind::PersistentVolumeClaim
                     || workload.side == Side::Installed
                 {
                     return None;

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{EnvVar, Pod, PodSpec};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::objects::{Id, Kind, Object, entry};
+use super::objects::{Id, Object, ResourceKind, entry};
 use super::references;
 use super::release::Release;
 use super::workload::{Component, Side, Workload};
@@ -156,7 +156,7 @@ impl<'a> Upgrade<'a> {
             format!("{front_end}-shared"),
             format!("{database}-data"),
         ]
-        .map(|name| Kind::PersistentVolumeClaim.named(&name))
+        .map(|name| ResourceKind::PersistentVolumeClaim.named(&name))
     }
 
     /// Whether Helm or Argo CD will delete an object, because only the installed release renders it.
@@ -193,11 +193,11 @@ impl<'a> Upgrade<'a> {
             let map = source
                 .config_map_ref
                 .as_ref()
-                .map(|map| Kind::ConfigMap.named(&map.name));
+                .map(|map| ResourceKind::ConfigMap.named(&map.name));
             let secret = source
                 .secret_ref
                 .as_ref()
-                .map(|secret| Kind::Secret.named(&secret.name));
+                .map(|secret| ResourceKind::Secret.named(&secret.name));
             let Some(id) = map.or(secret) else { continue };
             for (key, value) in self
                 .object(workload.side, &id)
@@ -258,8 +258,8 @@ impl<'a> Upgrade<'a> {
     fn resolve(&self, side: Side, variable: &EnvVar) -> Input {
         let source = variable.value_from.clone().unwrap_or_default();
         match (source.config_map_key_ref, source.secret_key_ref) {
-            (Some(map), _) => self.read(side, Kind::ConfigMap.named(&map.name), &map.key),
-            (_, Some(secret)) => self.read(side, Kind::Secret.named(&secret.name), &secret.key),
+            (Some(map), _) => self.read(side, ResourceKind::ConfigMap.named(&map.name), &map.key),
+            (_, Some(secret)) => self.read(side, ResourceKind::Secret.named(&secret.name), &secret.key),
             _ => Input {
                 origin: None,
                 value: variable.value.clone(),

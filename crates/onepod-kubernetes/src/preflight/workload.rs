@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{
 };
 use serde_json::{Value, json};
 
-use super::objects::{Id, Kind, entry};
+use super::objects::{Id, ResourceKind, entry};
 use super::quantity::{ROUNDING, quantity};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -186,7 +186,7 @@ pub(super) fn storage(volume: &Volume) -> Storage {
 }
 
 pub(super) fn claim(volume: &Volume) -> Option<Id> {
-    Some(Kind::PersistentVolumeClaim.named(&volume.persistent_volume_claim.as_ref()?.claim_name))
+    Some(ResourceKind::PersistentVolumeClaim.named(&volume.persistent_volume_claim.as_ref()?.claim_name))
 }
 
 /// Whether two volumes are the same storage, whatever their pods call them.

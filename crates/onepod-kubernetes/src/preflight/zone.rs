@@ -13,7 +13,7 @@ use onepod_settings::federation::Role;
 use onepod_settings::{Settings, trust};
 use tokio::time::{Instant, sleep};
 
-use super::Report;
+use super::JobLog;
 
 /// Network policies can refuse all connections of a new pod at first.
 const NETWORK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -27,7 +27,7 @@ pub(super) async fn check(
     installed: &Path,
     settings: &Settings,
     paths: &Paths,
-    report: Report,
+    report: JobLog,
 ) -> Result<(), BoxError> {
     let is_installed = |variable| installed.join(variable).exists();
     if !is_installed("ONEPOD_ZONE_ROLE") && settings.zone_role().is_none() {

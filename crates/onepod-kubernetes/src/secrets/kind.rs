@@ -11,13 +11,13 @@ use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, KeyPair};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Source {
     /// Generates it.
-    pub(super) kind: Kind,
+    pub(super) kind: SecretKind,
     /// If a backup is to be restored, it has the value.
     pub(super) kept: Option<KeptSecret>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Kind {
+pub(super) enum SecretKind {
     /// 32 letters and digits: no character that oned.conf, onedb or a shell interprets.
     Password,
     /// 64 hexadecimal digits, as oned's `one_key`.
@@ -32,7 +32,7 @@ pub(super) enum Kind {
     TlsCertificate,
 }
 
-impl Kind {
+impl SecretKind {
     /// A new value, except for a certificate, which [`certificate`] makes.
     pub(super) fn generate(self) -> Result<Secret, BoxError> {
         match self {
@@ -71,7 +71,7 @@ mod tests {
 
     #[test]
     fn a_client_that_trusts_the_certificate_accepts_it_for_its_host_alone() {
-        let key = Kind::TlsKey.generate().unwrap();
+        let key = SecretKind::TlsKey.generate().unwrap();
         let pem = certificate("opennebula-mariadb", key.expose()).unwrap();
         let certificate = CertificateDer::from_pem_slice(pem.expose().as_bytes()).unwrap();
         let mut roots = RootCertStore::empty();
@@ -96,10 +96,10 @@ mod tests {
         let is_hex =
             |text: &str| text.len() == 64 && text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
         for (kind, is_valid) in [
-            (Kind::Password, &is_alphanumeric as &dyn Fn(&str) -> bool),
-            (Kind::Alphanumeric32, &is_alphanumeric),
-            (Kind::Hex64, &is_hex),
-            (Kind::Ed25519, &|text| SshKey::parse(text).is_ok()),
+            (SecretKind::Password, &is_alphanumeric as &dyn Fn(&str) -> bool),
+            (SecretKind::Alphanumeric32, &is_alphanumeric),
+            (SecretKind::Hex64, &is_hex),
+            (SecretKind::Ed25519, &|text| SshKey::parse(text).is_ok()),
         ] {
             let [first, second] = [(); 2].map(|()| kind.generate().unwrap());
             assert!(is_valid(first.expose()), "{kind:?}");

@@ -19,7 +19,7 @@ use onepod_settings::Secret;
 use serde_json::json;
 
 use super::in_use::Dependents;
-use super::kind::{self, Kind, Source};
+use super::kind::{self, SecretKind, Source};
 use crate::client::{self, REQUEST_TIMEOUT, RequestError, Target, is_outage, refusal};
 use crate::namespace::Namespace;
 
@@ -226,15 +226,17 @@ impl Reconciler {
             self.patch(target, object, data).await?;
             return Ok("complete, and now protected from pruning".to_owned());
         }
-        if missing.values().any(|source| source.kind == Kind::TlsKey) {
+        if missing.values().any(|source| source.kind == SecretKind::TlsKey) {
             // The certificate of a key that is gone.
             let certificates = keys
                 .iter()
-                .filter(|(_, source)| source.kind == Kind::TlsCertificate);
+                .filter(|(_, source)| source.kind == SecretKind::TlsCertificate);
             missing.extend(certificates.map(|(key, source)| (key.clone(), *source)));
         }
         let names = names(missing.keys());
-        let mut tls_keys = keys.iter().filter(|(_, source)| source.kind == Kind::TlsKey);
+        let mut tls_keys = keys
+            .iter()
+            .filter(|(_, source)| source.kind == SecretKind::TlsKey);
         let tls_key = tls_keys.find_map(|(key, _)| object.data.as_ref()?.get(key));
         if object.immutable == Some(true) {
             return Err(AttemptError::Final(format!(
@@ -281,14 +283,14 @@ impl Reconciler {
             |key: &str, reason| AttemptError::Final(format!("cannot make key {key} of {target}: {reason}"));
         let mut values = BTreeMap::new();
         let mut tls_key = tls_key.map(|key| String::from_utf8_lossy(&key.0).into_owned());
-        let is_certificate = |source: &Source| source.kind == Kind::TlsCertificate;
+        let is_certificate = |source: &Source| source.kind == SecretKind::TlsCertificate;
         for (key, source) in missing.iter().filter(|(_, source)| !is_certificate(source)) {
             let value = match (&self.backup, source.kept) {
                 (Some(backup), Some(kept)) => backup.read(kept).await.map_err(BoxError::from),
                 _ => source.kind.generate(),
             };
             let value = value.map_err(|reason| failed(key, reason))?;
-            if source.kind == Kind::TlsKey {
+            if source.kind == SecretKind::TlsKey {
                 tls_key = Some(value.expose().to_owned());
             }
             values.insert(key.clone(), ByteString(value.expose().into()));

@@ -6,7 +6,7 @@ use clap::ValueEnum as _;
 use onepod_backup::restore::secrets::KeptSecret;
 use onepod_os::error::{BoxError, fail};
 
-use super::kind::{Kind, Source};
+use super::kind::{SecretKind, Source};
 use crate::client::is_object_name;
 
 /// Secret, key and where its value comes from.
@@ -30,7 +30,7 @@ pub fn key(text: &str) -> Result<KeyRequest, BoxError> {
     };
     let kept = kept.map(|name| KeptSecret::from_str(name, false)).transpose();
     let source = Source {
-        kind: Kind::from_str(kind, false).map_err(|_| {
+        kind: SecretKind::from_str(kind, false).map_err(|_| {
             format!("{kind:?} is not a valid kind: must be password, hex64, alphanumeric32, ed25519, tls-key or tls-certificate")
         })?,
         kept: kept
@@ -95,7 +95,7 @@ mod tests {
     fn parses_requests() {
         for (text, kept) in [("hex64", None), ("hex64:one-key", Some(KeptSecret::OneKey))] {
             let source = Source {
-                kind: Kind::Hex64,
+                kind: SecretKind::Hex64,
                 kept,
             };
             let request = KeyRequest("opennebula".to_owned(), "one-key".to_owned(), source);

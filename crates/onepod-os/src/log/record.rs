@@ -46,15 +46,15 @@ pub(super) struct RecordParser {
 struct Pending {
     text: Vec<u8>,
     lines: usize,
-    kind: Kind,
+    kind: RecordKind,
     /// The kind after the first line.
-    first_kind: Kind,
+    first_kind: RecordKind,
     severity: Option<Severity>,
 }
 
 /// Decides which lines continue a record.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum RecordKind {
     /// No record is pending.
     #[default]
     None,
@@ -99,7 +99,7 @@ impl RecordParser {
 
     /// Whether a record waits for further lines.
     pub(super) fn has_pending(&self) -> bool {
-        self.pending.kind != Kind::None
+        self.pending.kind != RecordKind::None
     }
 
     /// Completes the pending record.
@@ -169,7 +169,7 @@ impl Pending {
             self.text.push(b'\n');
         }
         self.text.extend_from_slice(line);
-        if matches!(kind, Kind::Frames | Kind::Python) && self.severity.is_none() {
+        if matches!(kind, RecordKind::Frames | RecordKind::Python) && self.severity.is_none() {
             self.severity = Some(Severity::Error);
         }
         self.kind = kind;
@@ -181,22 +181,22 @@ impl Pending {
         self.lines = 1;
         self.severity = line.severity;
         self.kind = if line.is_logged {
-            Kind::Logged
+            RecordKind::Logged
         } else if line.message.starts_with(b"Traceback (most recent call last):") {
-            Kind::Python
+            RecordKind::Python
         } else if is_source_position(line.message) {
-            Kind::NodeHead
+            RecordKind::NodeHead
         } else if is_ruby_error(line.message) {
             self.severity = self.severity.or(Some(Severity::Error));
-            Kind::RubyHead
+            RecordKind::RubyHead
         } else {
-            Kind::Plain
+            RecordKind::Plain
         };
         self.first_kind = self.kind;
     }
 
     fn complete(&mut self, sink: &mut impl Sink) {
-        if self.kind != Kind::None {
+        if self.kind != RecordKind::None {
             let text = if self.lines > 1 {
                 self.text.trim_ascii_end()
             } else {
@@ -208,11 +208,11 @@ impl Pending {
         self.text.clear();
         self.lines = 0;
         self.severity = None;
-        self.kind = Kind::None;
+        self.kind = RecordKind::None;
     }
 }
 
-impl Kind {
+impl RecordKind {
     /// The kind of the record with `line` added, or `None` if the line does not belong to it.
     fn after(self, line: &[u8], lines: usize) -> Option<Self> {
         let indented = matches!(line.first(), Some(b' ' | b'\t'));

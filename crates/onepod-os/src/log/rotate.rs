@@ -47,12 +47,12 @@ enum Outcome {
 
 /// The changes and the failures, as sentences.
 #[derive(Debug, Default)]
-pub(super) struct Report {
+pub(super) struct RotationReport {
     pub(super) changes: Vec<String>,
     pub(super) failures: Vec<String>,
 }
 
-impl Report {
+impl RotationReport {
     fn add(&mut self, path: &Path, outcome: io::Result<Outcome>) {
         match outcome {
             Ok(Outcome::Changed(sentence)) => self.changes.push(sentence),
@@ -75,7 +75,7 @@ pub async fn run(directory: PathBuf) -> Result<(), String> {
 /// The timer `rotate-vm-logs`: shortens the file `vm.log` in each folder of a directory.
 pub async fn shorten_vm_logs(directory: PathBuf) -> Result<(), BoxError> {
     run_timer("rotate-vm-logs", directory, |directory| {
-        let mut report = Report::default();
+        let mut report = RotationReport::default();
         for entry in fs::read_dir(directory)? {
             let log = entry?.path().join("vm.log");
             if log
@@ -93,7 +93,7 @@ pub async fn shorten_vm_logs(directory: PathBuf) -> Result<(), BoxError> {
 async fn run_timer(
     timer: &str,
     directory: PathBuf,
-    work: fn(&Path) -> io::Result<Report>,
+    work: fn(&Path) -> io::Result<RotationReport>,
 ) -> Result<(), BoxError> {
     let name = directory.display().to_string();
     // Copying several megabytes must not block the event loop.
@@ -113,8 +113,8 @@ async fn run_timer(
 }
 
 /// Rotates the logs in a directory. Fails only if the directory cannot be read; a failure with one file does not affect the others.
-pub(super) fn rotate(directory: &Path, now: SystemTime) -> io::Result<Report> {
-    let mut report = Report::default();
+pub(super) fn rotate(directory: &Path, now: SystemTime) -> io::Result<RotationReport> {
+    let mut report = RotationReport::default();
     let mut names = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
@@ -304,7 +304,7 @@ fn remove_if_old(path: &Path, now: SystemTime) -> io::Result<Outcome> {
 }
 
 /// Removes all but the latest continuations of each log. FireEdge writes to the latest.
-fn remove_continuations(directory: &Path, names: &[String], report: &mut Report) {
+fn remove_continuations(directory: &Path, names: &[String], report: &mut RotationReport) {
     let mut found: Vec<(&str, SystemTime, PathBuf)> = names
         .iter()
         .filter_map(|name| match role(name, names) {

@@ -79,7 +79,9 @@ fn fingerprint(object: &Element) -> BTreeSet<String> {
         &OF_IMAGES
     };
     each_attribute(object, "", &mut |path, text| {
-        facts.extend(wanted.contains(&path).then(|| format!("{path}={text}")));
+        if wanted.contains(&path) {
+            facts.insert(format!("{path}={text}"));
+        }
     });
     facts
 }

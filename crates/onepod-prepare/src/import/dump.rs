@@ -14,7 +14,7 @@ use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_settings::{Database, MySql, Settings};
 
 use super::feed::feed;
-use super::kind::{Kind, open};
+use super::kind::{FileKind, open};
 use super::mysqldump::{self, Selection};
 use super::sqlite;
 
@@ -23,16 +23,16 @@ const SQLITE_TIMEOUT: Duration = Duration::from_hours(6);
 #[derive(Debug)]
 pub(super) struct Dump {
     path: PathBuf,
-    kind: Kind,
+    kind: FileKind,
     /// What to take from a dump of mysqldump.
     selection: Option<Selection>,
 }
 
 impl Dump {
     /// Refuses a dump of mysqldump that cannot be used, and logs what will be left out.
-    pub(super) async fn inspect(path: PathBuf, kind: Kind) -> Result<Self, BoxError> {
+    pub(super) async fn inspect(path: PathBuf, kind: FileKind) -> Result<Self, BoxError> {
         let mut selection = None;
-        if kind == Kind::MySql {
+        if kind == FileKind::MySql {
             let input = open(&path).map_err(failed("read", &path))?;
             // The lease must be renewed meanwhile.
             let found = tokio::task::spawn_blocking(|| mysqldump::survey(input)).await??;
@@ -60,7 +60,7 @@ impl Dump {
         let input = open(&self.path).map_err(failed("read", &self.path))?;
         if let Some(selection) = &self.selection {
             mysqldump::extract(input, selection, file)?;
-        } else if self.kind == Kind::SqliteStatements {
+        } else if self.kind == FileKind::SqliteStatements {
             let mut sqlite3 = Tool::new("sqlite3", "/usr/bin/sqlite3", SQLITE_TIMEOUT);
             sqlite3.arguments = vec!["-bail".into(), file.into()];
             feed(

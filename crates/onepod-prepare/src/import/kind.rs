@@ -19,13 +19,13 @@ const UTF_8_MARK: &[u8] = b"\xef\xbb\xbf";
 const UTF_16_MARKS: [&[u8]; 4] = [b"\xff\xfe", b"\xfe\xff", b"-\0-\0", b"/\0*\0"];
 
 /// The first line that begins with one of these decides: later ones can be a user's data.
-const FIRST_LINES: [(Kind, &[&str]); 2] = [
+const FIRST_LINES: [(FileKind, &[&str]); 2] = [
     (
-        Kind::SqliteStatements,
+        FileKind::SqliteStatements,
         &["PRAGMA foreign_keys", "DROP TABLE IF EXISTS \""],
     ),
     (
-        Kind::MySql,
+        FileKind::MySql,
         &[
             "-- MySQL dump",
             "-- MariaDB dump",
@@ -46,7 +46,7 @@ const OTHER_COMPRESSION: [(&[u8], &str); 4] = [
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum FileKind {
     /// Statements of mysqldump, also by `onedb backup`.
     MySql,
     /// Statements of sqlite3, by `onedb backup`.
@@ -73,12 +73,12 @@ impl Head {
     }
 
     /// `None` for other files.
-    pub(super) fn kind(&self) -> Option<Kind> {
+    pub(super) fn kind(&self) -> Option<FileKind> {
         if self.0.starts_with(b"SQLite format 3\0") {
-            return Some(Kind::Sqlite);
+            return Some(FileKind::Sqlite);
         }
         if self.0.get(257..262) == Some(b"ustar") {
-            return Some(Kind::Archive);
+            return Some(FileKind::Archive);
         }
         String::from_utf8_lossy(&self.0).lines().find_map(|line| {
             let begins = |marks: &[&str]| marks.iter().any(|mark| line.starts_with(mark));
@@ -87,7 +87,7 @@ impl Head {
         })
     }
 
-    /// Why a file that was meant as a dump is of no [`Kind`], if that can be told. `name` is for people.
+    /// Why a file that was meant as a dump is of no [`FileKind`], if that can be told. `name` is for people.
     pub(super) fn problem(&self, name: &str) -> Option<String> {
         let text = String::from_utf8_lossy(&self.0);
         let mut compressions = OTHER_COMPRESSION.iter();
@@ -141,17 +141,20 @@ mod tests {
         let mut archive = vec![0; 512];
         archive[257..262].copy_from_slice(b"ustar");
         for (head, expected) in [
-            (&b"SQLite format 3\0..."[..], Some(Kind::Sqlite)),
-            (&archive, Some(Kind::Archive)),
+            (&b"SQLite format 3\0..."[..], Some(FileKind::Sqlite)),
+            (&archive, Some(FileKind::Archive)),
             (
                 b"/*M!999999\\- enable the sandbox mode */ \n-- MariaDB dump 10.19",
-                Some(Kind::MySql),
+                Some(FileKind::MySql),
             ),
             // With --compatible=ansi.
-            (b"-- MySQL dump\nDROP TABLE IF EXISTS \"acl\";", Some(Kind::MySql)),
+            (
+                b"-- MySQL dump\nDROP TABLE IF EXISTS \"acl\";",
+                Some(FileKind::MySql),
+            ),
             (
                 b"DROP TABLE IF EXISTS \"logdb\";\nPRAGMA foreign_keys=OFF;\n-- MySQL dump",
-                Some(Kind::SqliteStatements),
+                Some(FileKind::SqliteStatements),
             ),
             (b"PGDMP", None),
             (b"", None),

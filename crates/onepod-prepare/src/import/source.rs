@@ -14,7 +14,7 @@ use onepod_os::process::tool::{self, Ended, Tool, Tools};
 
 use super::Request;
 use super::dump::Dump;
-use super::kind::{Head, Kind};
+use super::kind::{FileKind, Head};
 use super::machine::Machine;
 use crate::migrate::labels;
 
@@ -80,7 +80,7 @@ impl Source {
         } else {
             let head = Head::read(&path)?;
             match head.kind() {
-                Some(Kind::Archive) => unpack(&path, &directory.join("unpacked"), tools).await?,
+                Some(FileKind::Archive) => unpack(&path, &directory.join("unpacked"), tools).await?,
                 Some(kind) => {
                     return Ok(Self {
                         description,
@@ -258,7 +258,7 @@ async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathB
     Ok(directory.to_owned())
 }
 
-fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, Kind), BoxError> {
+fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, FileKind), BoxError> {
     let mut dumps = Vec::new();
     let mut sqlite = None;
     let mut problem = None;
@@ -271,7 +271,7 @@ fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(Pa
             let head = Head::read(&path)?;
             match head.kind() {
                 Some(kind) if name == SQLITE => sqlite = Some((path, kind)),
-                Some(kind) if kind != Kind::Archive => dumps.push((path, kind)),
+                Some(kind) if kind != FileKind::Archive => dumps.push((path, kind)),
                 None if name.split('.').skip(1).any(|extension| extension == "sql") => {
                     problem = problem.or_else(|| head.problem(&name));
                 }
@@ -402,11 +402,11 @@ mod tests {
         let problem = |root| find(root).unwrap_err().to_string();
         assert!(problem(dir.path()).contains("no dump"));
         fs::write(home.join(SQLITE), "SQLite format 3\0").unwrap();
-        assert_eq!(find(dir.path()).unwrap().1, Kind::Sqlite);
+        assert_eq!(find(dir.path()).unwrap().1, FileKind::Sqlite);
         fs::write(home.join("mysql.sql.xz"), b"\xfd7zXZ\0").unwrap();
         assert!(problem(dir.path()).contains("mysql.sql.xz is compressed with xz"));
         fs::write(home.join("mysql.sql"), "-- MariaDB dump 10.19\n").unwrap();
-        assert_eq!(find(dir.path()).unwrap().1, Kind::MySql);
+        assert_eq!(find(dir.path()).unwrap().1, FileKind::MySql);
         fs::write(dir.path().join("second.sql"), "-- MySQL dump 10.13\n").unwrap();
         assert!(problem(dir.path()).contains("several dumps"));
     }

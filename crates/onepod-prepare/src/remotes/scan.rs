@@ -104,7 +104,9 @@ pub(super) async fn scan(
             let absolute = path.join(&name);
             let found = look(&absolute, source, &relative)?;
             if found == Found::Other(Entry::Directory) {
-                open.extend(enters(&relative).then(|| relative.clone()));
+                if enters(&relative) {
+                    open.push(relative.clone());
+                }
             } else if source == Source::Volume && files::is_unfinished(&name) {
                 fs::remove_file(&absolute).map_err(failed("remove", &absolute))?;
                 continue;

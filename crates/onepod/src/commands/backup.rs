@@ -233,7 +233,7 @@ fn table(entries: &[list::Entry], now: Timestamp) -> String {
             "NAME",
             "KIND",
         ],
-        &[3],
+        &["CLOUD"],
     );
     for entry in entries.iter().rev() {
         table.push([

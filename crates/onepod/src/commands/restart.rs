@@ -127,10 +127,11 @@ fn failure(service: &ServiceView, seconds: f64) -> String {
         .as_deref()
         .or(service.last_exit.as_deref())
         .unwrap_or("unknown reason");
-    let lines = service
+    let lines: String = service
         .last_lines
         .iter()
-        .fold(String::new(), |lines, line| lines + "\n  " + line);
+        .map(|line| format!("\n  {line}"))
+        .collect();
     let heading = if lines.is_empty() { "" } else { "; its last lines:" };
     format!(
         "{}: not ready after {seconds:.1} s, state {}: {cause}{heading}{lines}",

@@ -65,13 +65,13 @@ pub(super) fn coloured(text: impl AsRef<str>, colour: Colour) -> Cell {
 #[derive(Debug)]
 pub(super) struct Table<const N: usize> {
     head: [&'static str; N],
-    /// Columns to drop on a narrow terminal, in this order.
-    minor: &'static [usize],
+    /// The heads of the columns to drop on a narrow terminal, in this order.
+    minor: &'static [&'static str],
     rows: Vec<[Cell; N]>,
 }
 
 impl<const N: usize> Table<N> {
-    pub(super) fn new(head: [&'static str; N], minor: &'static [usize]) -> Self {
+    pub(super) fn new(head: [&'static str; N], minor: &'static [&'static str]) -> Self {
         Self {
             head,
             minor,
@@ -102,11 +102,12 @@ impl<const N: usize> Table<N> {
             let widths = widths.iter().filter(|width| **width > 0);
             widths.map(|width| width + COLUMN_GAP).sum()
         };
-        let mut minor = self.minor.iter();
+        let position = |name| self.head.iter().position(|head| head == name);
+        let mut minor = self.minor.iter().filter_map(position);
         while view
             .width
             .is_some_and(|width| padded(widths) + last.min(MIN_LAST_WIDTH) > width)
-            && let Some(dropped) = minor.next().and_then(|column| widths.get_mut(*column))
+            && let Some(dropped) = minor.next().and_then(|column| widths.get_mut(column))
         {
             *dropped = 0;
         }
@@ -196,7 +197,7 @@ mod tests {
     }
 
     fn table() -> Table<4> {
-        let mut table = Table::new(["NAME", "PID", "MEMORY", "REMARK"], &[1, 2]);
+        let mut table = Table::new(["NAME", "PID", "MEMORY", "REMARK"], &["PID", "MEMORY"]);
         table.push([cell("oned"), cell("12"), cell("180 MiB"), cell("")]);
         table.push([
             cell("x"),

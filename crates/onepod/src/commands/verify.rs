@@ -95,7 +95,7 @@ fn base(text: &str) -> Result<String, &'static str> {
 }
 
 /// Runs all checks concurrently. Fails at once if user name or password are not valid.
-async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, BoxError> {
+async fn verify(args: Args, password: Secret, origin: String) -> Result<CheckResults, BoxError> {
     let credentials = Credentials::new(&args.user, password.expose()).explain(|e| {
         format!(
             "cannot log in as {} with the password from {origin}: {e}",
@@ -106,7 +106,9 @@ async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, 
     let mut checks = [Check::Version, Check::Login, Check::Hosts]
         .map(|check| (check, api.clone()))
         .to_vec();
-    checks.extend((!args.cloud.is_empty()).then(|| (Check::Declared, api.clone())));
+    if !args.cloud.is_empty() {
+        checks.push((Check::Declared, api.clone()));
+    }
     checks.extend(args.oneflow.map(|base| (Check::OneFlow, base + "/service")));
     checks.extend(args.onegate.map(|base| (Check::OneGate, base + "/")));
     if let Some(base) = args.fireedge {
@@ -124,7 +126,7 @@ async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, 
     let rows = checks
         .into_iter()
         .map(|(check, target)| repeat(check, target, &context, deadline));
-    Ok(Report(join_all(rows).await))
+    Ok(CheckResults(join_all(rows).await))
 }
 
 /// Retries a check until it passes or the deadline is reached, and returns the last attempt.
@@ -167,15 +169,15 @@ struct Row {
 }
 
 /// The printed result, without secrets.
-struct Report(Vec<Row>);
+struct CheckResults(Vec<Row>);
 
-impl Report {
+impl CheckResults {
     fn passed(&self) -> bool {
         self.0.iter().all(|row| row.outcome.is_ok())
     }
 }
 
-impl std::fmt::Display for Report {
+impl std::fmt::Display for CheckResults {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut table = Table::new(["CHECK", "TARGET", "MS", "RESULT"], &[]);
         // Several checks often fail for one reason, which is printed once.

@@ -39,7 +39,9 @@ fn commands() -> Vec<(String, String)> {
     for folder in ["docs", "docs/maintainers", "docs/runbooks"] {
         for entry in fs::read_dir(helm::repository().join(folder)).unwrap() {
             let name = entry.unwrap().file_name().into_string().unwrap();
-            pages.extend(name.contains(".md").then(|| format!("{folder}/{name}")));
+            if name.contains(".md") {
+                pages.push(format!("{folder}/{name}"));
+            }
         }
     }
     let mut found = Vec::new();

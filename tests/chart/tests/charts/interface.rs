@@ -63,8 +63,8 @@ fn the_page_on_compatibility_names_every_own_file_table_and_index() {
     for (source, before, prefix) in [
         ("onepod-os/src/paths.rs", "\"var/lib/one/.onepod/", ""),
         ("onepod-database/src/tables.rs", "= \"onepod_", "onepod_"),
-        ("onepod-database/src/indexes.rs", "(\"onepod_", "onepod_"),
-        ("onepod-database/src/zone.rs", "= \"ONEPOD_", "ONEPOD_"),
+        ("onepod-database/src/queries/indexes.rs", "(\"onepod_", "onepod_"),
+        ("onepod-database/src/queries/zone.rs", "= \"ONEPOD_", "ONEPOD_"),
     ] {
         let code = text(format!("crates/{source}"));
         assert!(code.contains(before), "{source} has no {before}");

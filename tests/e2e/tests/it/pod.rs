@@ -74,7 +74,9 @@ pub(crate) fn describe(pod: &Pod) -> String {
         words.extend(exited.map(|end| format!("(exit code {})", end.exit_code)));
         words.extend(exited.and_then(|end| end.message.clone()));
     }
-    words.extend((restarts(pod) > 0).then(|| format!("{} restarts", restarts(pod))));
+    if restarts(pod) > 0 {
+        words.push(format!("{} restarts", restarts(pod)));
+    }
     words.join(" ")
 }
 

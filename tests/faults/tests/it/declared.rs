@@ -139,7 +139,9 @@ impl WebServer {
                 if head.iter().any(|line| line.starts_with("GET")) {
                     // oned reads up to 7 MiB before it accepts an image.
                     let _ = client.write_all(&vec![1; if mode == Self::WORKS { size } else { size / 2 }]);
-                    stalled.extend((mode == Self::STALLS).then_some(client));
+                    if mode == Self::STALLS {
+                        stalled.push(client);
+                    }
                 }
             }
         });

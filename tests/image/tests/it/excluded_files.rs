@@ -6,7 +6,7 @@ use anyhow::Result;
 use attributes::contract;
 
 use crate::findings::Findings;
-use crate::rootfs::{self, Entry, Kind};
+use crate::rootfs::{self, Entry, EntryKind};
 use crate::unpacked::Unpacked;
 
 /// Where credentials would be.
@@ -49,7 +49,7 @@ fn by_path(entry: &Entry) -> Option<&'static str> {
     let credential = name == "one_key" || name.ends_with("_auth") || name.starts_with("id_");
     // Ubuntu's base image keeps `changelog.Debian.*` of its own packages.
     let documentation = name != "copyright" && !name.starts_with("changelog.Debian.");
-    let is_file = entry.kind == Kind::File;
+    let is_file = entry.kind == EntryKind::File;
     [
         (
             name == ".one" || credential && is_below(entry, &PRIVATE),
@@ -83,7 +83,7 @@ fn by_path(entry: &Entry) -> Option<&'static str> {
 fn by_content(entry: &Entry, read: impl FnOnce() -> Vec<u8>) -> Option<&'static str> {
     let private = is_below(entry, &PRIVATE);
     let apt = is_below(entry, &APT);
-    if entry.kind != Kind::File || entry.size > MAX_KEY_SIZE || !(private || apt) {
+    if entry.kind != EntryKind::File || entry.size > MAX_KEY_SIZE || !(private || apt) {
         return None;
     }
     let content = read();
@@ -114,7 +114,11 @@ fn files_are_judged_by_their_path() {
             "the vendor's repository",
         ),
     ] {
-        assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), Some(kind), "{path}");
+        assert_eq!(
+            by_path(&Entry::new(path, EntryKind::File, 10)),
+            Some(kind),
+            "{path}"
+        );
     }
     for path in [
         "/usr/share/doc/ruby/copyright",
@@ -124,17 +128,21 @@ fn files_are_judged_by_their_path() {
         "/usr/lib/ruby/basic_auth",
         "/etc/apt/sources.list",
     ] {
-        assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), None, "{path}");
+        assert_eq!(by_path(&Entry::new(path, EntryKind::File, 10)), None, "{path}");
     }
     for (path, kind) in [
         ("/var/log/one", None),
         ("/var/tmp/build", Some("temporary files")),
         ("/srv/.one", Some("credentials")),
     ] {
-        assert_eq!(by_path(&Entry::new(path, Kind::Directory, 60)), kind, "{path}");
+        assert_eq!(
+            by_path(&Entry::new(path, EntryKind::Directory, 60)),
+            kind,
+            "{path}"
+        );
     }
     assert_eq!(
-        by_path(&Entry::new("/var/log/wtmp", Kind::File, 0)),
+        by_path(&Entry::new("/var/log/wtmp", EntryKind::File, 0)),
         None,
         "an empty log"
     );
@@ -154,7 +162,9 @@ fn files_are_judged_by_their_content() {
         ("/usr/lib/ruby/test.key", key, None),
         ("/etc/motd", source, None),
     ] {
-        let found = by_content(&Entry::new(path, Kind::File, 10), || content.as_bytes().to_vec());
+        let found = by_content(&Entry::new(path, EntryKind::File, 10), || {
+            content.as_bytes().to_vec()
+        });
         assert_eq!(found, kind, "{path}");
     }
 }

@@ -7,7 +7,7 @@ use attributes::contract;
 use rustix::io::Errno;
 
 use crate::findings::Findings;
-use crate::rootfs::{self, Entry, Kind};
+use crate::rootfs::{self, Entry, EntryKind};
 use crate::unpacked::Unpacked;
 
 /// No setuid or setgid file, no file capability, no sudoers; oneadmin is 9869:9869 with the home `/var/lib/one`.
@@ -19,7 +19,7 @@ fn no_privileges() -> Result<()> {
         if let Some(kind) = privilege(entry) {
             findings.add(kind, &entry.path);
         }
-        if entry.kind == Kind::File && has_capability(&image, &entry.path)? {
+        if entry.kind == EntryKind::File && has_capability(&image, &entry.path)? {
             findings.add("files with a capability", &entry.path);
         }
     }
@@ -40,8 +40,8 @@ fn no_privileges() -> Result<()> {
 /// On a folder, setgid only sets the group of new files.
 fn privilege(entry: &Entry) -> Option<&'static str> {
     match entry.kind {
-        Kind::File if entry.mode & 0o4000 != 0 => Some("setuid files"),
-        Kind::File if entry.mode & 0o2000 != 0 => Some("setgid files"),
+        EntryKind::File if entry.mode & 0o4000 != 0 => Some("setuid files"),
+        EntryKind::File if entry.mode & 0o2000 != 0 => Some("setgid files"),
         _ if entry.path.starts_with("/etc/sudoers.d/") => Some("sudoers"),
         _ => None,
     }
@@ -75,10 +75,10 @@ fn setuid_is_a_privilege_of_files_only() {
         mode,
         ..Entry::new("/x", kind, 0)
     };
-    assert_eq!(privilege(&entry(Kind::File, 0o4755)), Some("setuid files"));
-    assert_eq!(privilege(&entry(Kind::File, 0o2755)), Some("setgid files"));
-    assert_eq!(privilege(&entry(Kind::File, 0o1755)), None);
-    assert_eq!(privilege(&entry(Kind::Directory, 0o2775)), None);
+    assert_eq!(privilege(&entry(EntryKind::File, 0o4755)), Some("setuid files"));
+    assert_eq!(privilege(&entry(EntryKind::File, 0o2755)), Some("setgid files"));
+    assert_eq!(privilege(&entry(EntryKind::File, 0o1755)), None);
+    assert_eq!(privilege(&entry(EntryKind::Directory, 0o2775)), None);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum EntryKind {
     File,
     Directory,
     Link,
@@ -19,14 +19,14 @@ pub(crate) enum Kind {
 pub(crate) struct Entry {
     /// The path in the image, for example `/usr/bin/ruby`.
     pub(crate) path: String,
-    pub(crate) kind: Kind,
+    pub(crate) kind: EntryKind,
     /// Permissions with setuid, setgid and sticky bit.
     pub(crate) mode: u32,
     pub(crate) size: u64,
 }
 
 impl Entry {
-    pub(crate) fn new(path: &str, kind: Kind, size: u64) -> Self {
+    pub(crate) fn new(path: &str, kind: EntryKind, size: u64) -> Self {
         Self {
             path: path.to_owned(),
             kind,
@@ -56,16 +56,16 @@ fn walk_below(root: &Path, place: &str, entries: &mut Vec<Entry>) -> Result<()> 
         let path = format!("{place}/{}", child.file_name().display());
         let metadata = child.metadata().with_context(|| path.clone())?;
         let kind = match metadata.file_type() {
-            kind if kind.is_dir() => Kind::Directory,
-            kind if kind.is_file() => Kind::File,
-            kind if kind.is_symlink() => Kind::Link,
-            _ => Kind::Other,
+            kind if kind.is_dir() => EntryKind::Directory,
+            kind if kind.is_file() => EntryKind::File,
+            kind if kind.is_symlink() => EntryKind::Link,
+            _ => EntryKind::Other,
         };
         entries.push(Entry {
             mode: metadata.mode() & 0o7777,
             ..Entry::new(&path, kind, metadata.len())
         });
-        if kind == Kind::Directory {
+        if kind == EntryKind::Directory {
             walk_below(root, &path, entries)?;
         }
     }
@@ -86,9 +86,9 @@ fn links_are_listed_and_not_followed() {
     assert_eq!(
         found,
         [
-            ("/a", Kind::Directory),
-            ("/a/file", Kind::File),
-            ("/b", Kind::Link)
+            ("/a", EntryKind::Directory),
+            ("/a/file", EntryKind::File),
+            ("/b", EntryKind::Link)
         ]
     );
     assert_eq!((entries[1].size, entries[1].name()), (5, "file"));

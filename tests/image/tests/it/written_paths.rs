@@ -9,7 +9,7 @@ use attributes::contract;
 use support::opennebula::TestData;
 
 use crate::findings::Findings;
-use crate::rootfs::{self, Entry, Kind};
+use crate::rootfs::{self, Entry, EntryKind};
 use crate::standalone::{Standalone, contract};
 
 /// Mounts of the container runtime, beside those of the pod.
@@ -61,8 +61,8 @@ fn outside<'a>(upper: &'a [Entry], mounts: &[&str]) -> Vec<&'a str> {
             .any(|other| other.path.starts_with(&format!("{path}/")))
     };
     let written = upper.iter().filter(|entry| {
-        let is_folder = entry.kind == Kind::Directory;
-        let is_empty = is_folder || entry.kind == Kind::File && entry.size == 0;
+        let is_folder = entry.kind == EntryKind::Directory;
+        let is_empty = is_folder || entry.kind == EntryKind::File && entry.size == 0;
         !(is_folder && has_contents(&entry.path) || is_empty && mounts.contains(&entry.path.as_str()))
     });
     written.map(|entry| entry.path.as_str()).collect()
@@ -75,10 +75,12 @@ fn table(mount: &str, entries: &[Entry]) -> String {
         let path = entry.path.trim_start_matches('/');
         let (first, rest) = path.split_once('/').unwrap_or((path, ""));
         let (files, bytes, examples) = rows.entry(first).or_default();
-        if entry.kind != Kind::Directory {
+        if entry.kind != EntryKind::Directory {
             *files += 1;
             *bytes += entry.size;
-            examples.extend((!rest.is_empty() && examples.len() < MAX_EXAMPLES).then_some(rest));
+            if !rest.is_empty() && examples.len() < MAX_EXAMPLES {
+                examples.push(rest);
+            }
         }
     }
     let mut text = String::new();
@@ -95,13 +97,13 @@ fn table(mount: &str, entries: &[Entry]) -> String {
 #[test]
 fn mount_points_are_not_written() {
     let upper = [
-        ("/etc", Kind::Directory, 60),
-        ("/etc/hosts", Kind::File, 0),
-        ("/etc/passwd", Kind::File, 900),
-        ("/usr", Kind::Directory, 60),
-        ("/usr/removed", Kind::Other, 0),
-        ("/var", Kind::Directory, 60),
-        ("/var/lib", Kind::Directory, 60),
+        ("/etc", EntryKind::Directory, 60),
+        ("/etc/hosts", EntryKind::File, 0),
+        ("/etc/passwd", EntryKind::File, 900),
+        ("/usr", EntryKind::Directory, 60),
+        ("/usr/removed", EntryKind::Other, 0),
+        ("/var", EntryKind::Directory, 60),
+        ("/var/lib", EntryKind::Directory, 60),
     ]
     .map(|(path, kind, size)| Entry::new(path, kind, size));
     assert_eq!(
@@ -109,7 +111,7 @@ fn mount_points_are_not_written() {
         ["/etc/passwd", "/usr/removed", "/var/lib"]
     );
     assert_eq!(
-        outside(&[Entry::new("/etc/hosts", Kind::File, 5)], &["/etc/hosts"]),
+        outside(&[Entry::new("/etc/hosts", EntryKind::File, 5)], &["/etc/hosts"]),
         ["/etc/hosts"]
     );
 }
@@ -117,12 +119,12 @@ fn mount_points_are_not_written() {
 #[test]
 fn a_row_sums_up_a_folder() {
     let entries = [
-        ("/one.db", Kind::File, 100),
-        ("/remotes", Kind::Directory, 60),
-        ("/remotes/a", Kind::File, 1),
-        ("/remotes/b", Kind::File, 2),
-        ("/remotes/c", Kind::Link, 3),
-        ("/remotes/d/e", Kind::File, 4),
+        ("/one.db", EntryKind::File, 100),
+        ("/remotes", EntryKind::Directory, 60),
+        ("/remotes/a", EntryKind::File, 1),
+        ("/remotes/b", EntryKind::File, 2),
+        ("/remotes/c", EntryKind::Link, 3),
+        ("/remotes/d/e", EntryKind::File, 4),
     ]
     .map(|(path, kind, size)| Entry::new(path, kind, size));
     assert_eq!(

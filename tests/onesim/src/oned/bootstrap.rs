@@ -12,8 +12,10 @@ use super::{create_auth_directory, create_new, random_hex};
 use crate::config::Config;
 use crate::db::{Db, DbError};
 use crate::log::Log;
-use crate::objects::{self, CLUSTER, DATASTORE, GROUP, Kind, MARKET, Owner, SECURITY_GROUP, USER, VDC, ZONE};
-use crate::place::{Place, home_of};
+use crate::objects::{
+    self, CLUSTER, DATASTORE, GROUP, MARKET, ObjectKind, Owner, SECURITY_GROUP, USER, VDC, ZONE,
+};
+use crate::place::{Directories, home_of};
 use crate::release::Release;
 use crate::schema::{self, LOCAL_VERSION, SHARED_VERSION};
 use crate::store::Store;
@@ -72,14 +74,14 @@ fn has_version(db: &Db, table: &str, release: &Release, log: &Log) -> Result<boo
 /// `src/group/GroupPool.cc` and others): a pool that was interrupted in between is never completed.
 pub(crate) fn pools(
     store: &Store,
-    place: &Place,
+    place: &Directories,
     config: &Config,
     release: &Release,
     log: &Log,
 ) -> Result<(), String> {
     let failed = |_: DbError| "Error Initializing OpenNebula pools".to_owned();
     let is_new = |table: &str| store.last_id(table) == -1;
-    let fill = |kind: Kind, bodies: &[Element]| {
+    let fill = |kind: ObjectKind, bodies: &[Element]| {
         for body in bodies {
             insert(store, kind, body)?;
         }
@@ -137,7 +139,7 @@ pub(crate) fn pools(
 /// Ids of users' own clusters, groups, datastores and so on start after this one.
 const LAST_RESERVED: i64 = 99;
 
-fn insert(store: &Store, kind: Kind, body: &Element) -> Result<(), DbError> {
+fn insert(store: &Store, kind: ObjectKind, body: &Element) -> Result<(), DbError> {
     store.insert(kind, body)?;
     store.set_last_id(kind.table, body.number_at("ID").unwrap_or_default())
 }
@@ -175,7 +177,7 @@ pub(crate) fn one_auth_file() -> Result<PathBuf, String> {
 }
 
 /// Creates users 0 and 1 and the services' password files; returns the name of user 0.
-fn users(store: &Store, place: &Place, release: &Release, log: &Log) -> Result<String, String> {
+fn users(store: &Store, place: &Directories, release: &Release, log: &Log) -> Result<String, String> {
     let refuse = |message: String| {
         log.error("ONE", &message);
         message

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use super::Oned;
 use super::session::authenticate;
 use crate::db::DbError;
-use crate::objects::{Kind, Owner, ZONE};
+use crate::objects::{ObjectKind, Owner, ZONE};
 use crate::release::Release;
 use crate::rpc::{Call, Value};
 use crate::store::Store;
@@ -103,7 +103,7 @@ impl Context<'_> {
         })
     }
 
-    fn object(&self, kind: Kind, oid: i64) -> Result<Element, Failure> {
+    fn object(&self, kind: ObjectKind, oid: i64) -> Result<Element, Failure> {
         self.store().get(kind, oid)?.ok_or_else(|| {
             let text = format!("Error getting {} [{oid}].", kind.label);
             Failure {
@@ -115,7 +115,7 @@ impl Context<'_> {
     }
 
     /// Refuses the name of a new object if it is empty or taken.
-    fn check_name(&self, kind: Kind, name: &str) -> Result<(), Failure> {
+    fn check_name(&self, kind: ObjectKind, name: &str) -> Result<(), Failure> {
         let text = match self.store().id_of(kind, name)? {
             _ if name.is_empty() => "Invalid NAME, it cannot be empty".to_owned(),
             Some(oid) => format!("NAME is already taken by {} {oid}.", kind.root),

@@ -8,7 +8,7 @@ use std::process::{Command, ExitStatus};
 
 use crate::clock;
 use crate::db::{Db, MysqlAddress};
-use crate::place::Place;
+use crate::place::Directories;
 
 pub(super) enum Backend {
     Sqlite(PathBuf),
@@ -35,7 +35,7 @@ impl Backend {
     /// The file of a backup without a name.
     pub(super) fn default_file(&self) -> PathBuf {
         let now = clock::now();
-        Place::from_environment().var().join(match self {
+        Directories::from_environment().var().join(match self {
             Self::Sqlite(_) => format!("one.db_{now}.bck"),
             Self::Mysql(address, _) => format!("mysql_{}_{}_{now}.sql", address.server, address.name),
         })

@@ -11,7 +11,7 @@ use crate::cli::Arguments;
 use crate::config::Config;
 use crate::db::Db;
 use crate::oned::existing_database;
-use crate::place::Place;
+use crate::place::Directories;
 
 pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
     let db = connect()?;
@@ -51,7 +51,7 @@ pub(super) fn history(arguments: &Arguments<'_>) -> Result<(String, u8), String>
 }
 
 fn connect() -> Result<Db, String> {
-    let place = Place::from_environment();
+    let place = Directories::from_environment();
     Ok(existing_database(&place, &Config::load(&place)?, 2500)?)
 }
 

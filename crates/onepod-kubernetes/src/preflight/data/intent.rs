@@ -84,7 +84,9 @@ impl<'a> Intent<'a> {
             (self.handled.restore, "restore.token"),
             (self.handled.start_empty, "restore.startEmpty"),
         ] {
-            reasons.extend(is_handled.then(|| format!("The request in the value restore was handled before. Another one needs a new word in {value}.")));
+            if is_handled {
+                reasons.push( format!("The request in the value restore was handled before. Another one needs a new word in {value}."));
+            }
         }
         reasons
     }

@@ -15,7 +15,7 @@ use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};
 use crate::preflight::outcome::Outcome;
 use crate::preflight::upgrade::Upgrade;
-use crate::preflight::{Report, workload};
+use crate::preflight::{JobLog, workload};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -57,7 +57,7 @@ pub(super) struct Runner<'a> {
     namespace: &'a Namespace,
     metadata: ObjectMeta,
     deadline: Instant,
-    report: Report,
+    report: JobLog,
     last_deletion: Cell<Option<Instant>>,
     /// The front-end's image in the chart and in the Job's pod, if a post-renderer or a webhook has replaced it.
     replaced_image: Option<(String, String)>,
@@ -72,7 +72,7 @@ impl<'a> Runner<'a> {
         job: &Pod,
         upgrade: &Upgrade<'_>,
         deadline: Instant,
-        report: Report,
+        report: JobLog,
     ) -> Self {
         let mut labels = job.metadata.labels.clone().unwrap_or_default();
         // These would make a trial a part of the Job, and admit it to the real database.

@@ -8,7 +8,7 @@ impl Logs {
         fs::read_to_string(self.path(name)).ok()
     }
 
-    fn rotate(&self, weeks_from_now: u32) -> Report {
+    fn rotate(&self, weeks_from_now: u32) -> RotationReport {
         rotate(self.0.path(), SystemTime::now() + weeks_from_now * MAX_AGE).unwrap()
     }
 

@@ -142,10 +142,11 @@ impl Key<'_> {
                 .remarks
                 .extend((!name.starts_with("DB/")).then(|| format!("{subject} is left out: {reason}.")));
         } else if !self.is_read || lacks_program {
-            changes.unsettled.extend(
-                (!own.is_null())
-                    .then(|| format!("{subject} was changed, but this release does not read it.")),
-            );
+            if !own.is_null() {
+                changes.unsettled.push(format!(
+                    "{subject} was changed, but this release does not read it."
+                ));
+            }
         } else if let Some(address) = comparison.machine.address_in(name, &text) {
             changes.unsettled.push(format!(
                 "{subject} names the old machine, {address}, and is left out. If the default does not \

@@ -77,7 +77,9 @@ fn of_arguments(texts: [&str; 3]) -> Option<Edits> {
     let all = [default?, own?, release?];
     let mut names: Vec<&str> = Vec::new();
     for (name, _) in all.iter().rev().flatten() {
-        names.extend((!names.contains(name)).then_some(name));
+        if !names.contains(name) {
+            names.push(name);
+        }
     }
     let (mut merged, mut changes, mut needs_whole) = (Vec::new(), [Vec::new(), Vec::new()], false);
     for name in names {
@@ -90,7 +92,9 @@ fn of_arguments(texts: [&str; 3]) -> Option<Edits> {
         let value = if values.iter().any(|value| value.contains(',')) {
             let [added, removed] = difference(&values.map(items));
             for (change, entries) in changes.iter_mut().zip([&added, &removed]) {
-                change.extend((!entries.is_empty()).then(|| format!("{name} {}", entries.join(","))));
+                if !entries.is_empty() {
+                    change.push(format!("{name} {}", entries.join(",")));
+                }
             }
             items(release)
                 .into_iter()
@@ -102,7 +106,9 @@ fn of_arguments(texts: [&str; 3]) -> Option<Edits> {
             needs_whole |= own != default;
             if own == default { release } else { own }.to_owned()
         };
-        merged.extend((!value.is_empty()).then(|| format!("{name} {value}")));
+        if !value.is_empty() {
+            merged.push(format!("{name} {value}"));
+        }
     }
     Some(if needs_whole {
         vec![("", merged.join(" ").into())]

@@ -102,9 +102,8 @@ fn indented(text: &str, colour: Colour, view: View) -> String {
         .map_or(usize::MAX, |width| width.saturating_sub(2).max(8));
     wrap(&advice::for_reader(text), width)
         .iter()
-        .fold(String::new(), |out, line| {
-            out + "  " + &paint(line, colour, view) + "\n"
-        })
+        .map(|line| format!("  {}\n", paint(line, colour, view)))
+        .collect()
 }
 
 fn is_task(status: &Status, name: &str) -> bool {
@@ -139,7 +138,7 @@ fn services(status: &Status, now: Timestamp, view: View) -> String {
     let head = [
         "SERVICE", "STATE", "SINCE", "RESTARTS", "MEMORY", "CPU", "PID", "REMARK",
     ];
-    let mut table = Table::new(head, &[6, 5, 2, 4]);
+    let mut table = Table::new(head, &["PID", "CPU", "SINCE", "MEMORY"]);
     for service in status
         .services
         .iter()
@@ -164,7 +163,7 @@ fn services(status: &Status, now: Timestamp, view: View) -> String {
 }
 
 fn tasks(status: &Status, now: Timestamp, view: View) -> String {
-    let mut table = Table::new(["TASK", "STATE", "SINCE", "FAILURES", "REMARK"], &[2]);
+    let mut table = Table::new(["TASK", "STATE", "SINCE", "FAILURES", "REMARK"], &["SINCE"]);
     for task in status
         .services
         .iter()
@@ -183,7 +182,7 @@ fn tasks(status: &Status, now: Timestamp, view: View) -> String {
 
 fn timers(status: &Status, now: Timestamp, view: View) -> String {
     let head = ["TIMER", "NEXT RUN", "SCHEDULE", "RUNS", "FAILED", "LAST RUN"];
-    let mut table = Table::new(head, &[2, 3]);
+    let mut table = Table::new(head, &["SCHEDULE", "RUNS"]);
     for timer in &status.timers {
         let next = match (timer.state, timer.next) {
             (ServiceState::Waiting, Some(next)) => cell(format!("in {}", span(next.duration_since(now)))),
@@ -249,8 +248,9 @@ fn database(status: &Status, view: View) -> String {
     };
     let version = database
         .version
-        .iter()
-        .fold(String::new(), |_, version| format!(" ({version})"));
+        .as_ref()
+        .map(|version| format!(" ({version})"))
+        .unwrap_or_default();
     let schema = database.schema.as_deref().unwrap_or("created by oned");
     let mut out = paint("DATABASE", Colour::Head, view) + "\n";
     // Writing to a String does not fail.
@@ -436,7 +436,7 @@ fn zones(status: &Status, view: View) -> String {
 }
 
 fn errors(status: &Status, now: Timestamp, view: View) -> String {
-    let mut table = Table::new(["LAST ERRORS", "SOURCE", "TIMES", "ERROR"], &[2]);
+    let mut table = Table::new(["LAST ERRORS", "SOURCE", "TIMES", "ERROR"], &["TIMES"]);
     for error in status.errors.iter().rev().take(SHOWN_ERRORS) {
         table.push([
             cell(format!("{} ago", span(now.duration_since(error.time)))),

@@ -116,7 +116,7 @@ fn only_api(args: Args) -> Args {
     }
 }
 
-async fn report(args: Args, password: &str) -> Report {
+async fn report(args: Args, password: &str) -> CheckResults {
     let origin = "ONEADMIN_PASSWORD_FILE, /run/secrets/pw".to_owned();
     verify(args, Secret::new(password), origin).await.unwrap()
 }

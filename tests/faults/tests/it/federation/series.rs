@@ -243,8 +243,12 @@ impl<'a> Series<'a> {
     fn choose(&mut self) -> Result<Step> {
         let by_hand = self.master.users.len() - self.declared.len();
         let mut weights = vec![(Step::DeclareQuota, 2)];
-        weights.extend((self.declared.len() < MAX_GROUPS).then_some((Step::DeclareTenant, 2)));
-        weights.extend((by_hand < MAX_USERS_BY_HAND).then_some((Step::UserByHand, 5)));
+        if self.declared.len() < MAX_GROUPS {
+            weights.push((Step::DeclareTenant, 2));
+        }
+        if by_hand < MAX_USERS_BY_HAND {
+            weights.push((Step::UserByHand, 5));
+        }
         for side in [Side::Master, Side::Slave] {
             weights.extend([
                 (Step::KeepVm(side), 4),

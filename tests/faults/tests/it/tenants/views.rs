@@ -46,7 +46,9 @@ fn each_action_works_as_with_the_packages(bed: &mut TestBed) -> Result<()> {
                 action.differs
             );
         }
-        unintended.extend((action.differs.is_some() == (guarded == plain)).then_some(name));
+        if action.differs.is_some() == (guarded == plain) {
+            unintended.push(name);
+        }
     }
     ensure!(unintended.is_empty(), "views.yaml is wrong about {unintended:?}");
     Ok(())

@@ -3,7 +3,7 @@
 use super::stored::{Member, edit, set_member};
 use super::{Context, Failure, Method, Outcome};
 use crate::db::DbError;
-use crate::objects::{self, GROUP, Kind, USER, VDC};
+use crate::objects::{self, GROUP, ObjectKind, USER, VDC};
 use crate::store::Store;
 use crate::xml::Element;
 
@@ -18,7 +18,7 @@ pub(super) fn find(name: &str) -> Option<Method> {
         Member::Out
     };
     let what = verb.get(3..)?.to_uppercase();
-    let method = move |c: &Context<'_>, kind: Kind| match what.as_str() {
+    let method = move |c: &Context<'_>, kind: ObjectKind| match what.as_str() {
         "ADMIN" | "GROUP" => {
             let list = format!("{what}S");
             set_member(c, kind, c.int(1)?, (&list, c.int(2)?), member)
@@ -87,13 +87,15 @@ fn set_resource(context: &Context<'_>, what: &str, member: Member) -> Result<(),
     edit(context, VDC, context.int(1)?, |body| {
         if let Some(list) = body.child_mut(&format!("{what}S")) {
             list.children.retain(|other| other.render() != resource.render());
-            list.children.extend((member == Member::In).then_some(resource));
+            if member == Member::In {
+                list.children.push(resource);
+            }
         }
     })
 }
 
 /// oned has tables for quotas. Here they are a part of their user or group.
-fn set_quotas(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+fn set_quotas(context: &Context<'_>, kind: ObjectKind) -> Result<(), Failure> {
     let given = context.template(2)?.to_xml("TEMPLATE").children;
     edit(context, kind, context.int(1)?, |body| {
         let mut quotas = take_quotas(body);
@@ -115,7 +117,7 @@ pub(super) fn take_quotas(body: &mut Element) -> Element {
 }
 
 /// The users or the groups, each followed by its quotas.
-pub(super) fn pool(context: &Context<'_>, kind: Kind) -> Outcome {
+pub(super) fn pool(context: &Context<'_>, kind: ObjectKind) -> Outcome {
     let mut answer = Element::new(kind.pool);
     for mut body in context.store().all(kind)? {
         let quotas = take_quotas(&mut body);

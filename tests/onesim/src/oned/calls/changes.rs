@@ -2,13 +2,13 @@
 
 use super::stored::{Member, edit, set_member};
 use super::{Context, Failure, Method, Outcome, code};
-use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, USER, VDC};
+use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, NETWORK, ObjectKind, USER, VDC};
 use crate::oned::encryption::encrypt_template;
 use crate::xml::Element;
 
 pub(super) fn find(name: &str) -> Option<Method> {
     let (object, verb) = name.split_once('.')?;
-    let method: fn(&Context<'_>, Kind) -> Result<(), Failure> = match (object, verb) {
+    let method: fn(&Context<'_>, ObjectKind) -> Result<(), Failure> = match (object, verb) {
         ("acl", "info") => return Some(Box::new(rules)),
         ("acl", "addrule") => return Some(Box::new(add_rule)),
         ("acl", "delrule") => return Some(Box::new(delete_rule)),
@@ -42,7 +42,7 @@ pub(super) fn find(name: &str) -> Option<Method> {
     }))
 }
 
-fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
+fn allocate(context: &Context<'_>, kind: ObjectKind) -> Outcome {
     let has_template = ![GROUP, CLUSTER].contains(&kind);
     let mut template = has_template
         .then(|| context.template(1))
@@ -79,7 +79,7 @@ fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
 }
 
 /// Merging replaces all attributes of a name, and an empty vector removes them.
-fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+fn update(context: &Context<'_>, kind: ObjectKind) -> Result<(), Failure> {
     let mut body = context.object(kind, context.int(1)?)?;
     let mut new = context.template(2)?.to_xml("TEMPLATE");
     if context.int(3)? == 1 {
@@ -102,7 +102,7 @@ fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
     Ok(())
 }
 
-fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+fn delete(context: &Context<'_>, kind: ObjectKind) -> Result<(), Failure> {
     let oid = context.int(1)?;
     let body = context.object(kind, context.int(1)?)?;
     // What oned 7.4.0 refuses. It deletes a user with possessions, and an image that a template names.
@@ -133,7 +133,7 @@ fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
     Ok(context.store().delete(kind, oid)?)
 }
 
-fn chown(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+fn chown(context: &Context<'_>, kind: ObjectKind) -> Result<(), Failure> {
     for (at, owner, [id, name]) in [(2, USER, ["UID", "UNAME"]), (3, GROUP, ["GID", "GNAME"])] {
         if let new @ 0.. = context.int(at)? {
             let owner = context.object(owner, new)?;
@@ -146,7 +146,7 @@ fn chown(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
     Ok(())
 }
 
-fn chmod(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+fn chmod(context: &Context<'_>, kind: ObjectKind) -> Result<(), Failure> {
     let bits = (2..11).map(|at| context.int(at)).collect::<Result<Vec<_>, _>>()?;
     edit(context, kind, context.int(1)?, |body| {
         let rights = body
@@ -172,7 +172,12 @@ pub(super) fn set_primary_group(context: &Context<'_>, user: i64, group: i64) ->
     })
 }
 
-pub(super) fn join_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster: i64) -> Result<(), Failure> {
+pub(super) fn join_cluster(
+    context: &Context<'_>,
+    kind: ObjectKind,
+    oid: i64,
+    cluster: i64,
+) -> Result<(), Failure> {
     if kind == HOST {
         let old = context.object(kind, oid)?.number_at("CLUSTER_ID").unwrap_or(0);
         set_in_cluster(context, kind, oid, old, Member::Out)?;
@@ -188,7 +193,7 @@ pub(super) fn join_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster:
 /// Changes the lists of both: the cluster's, and the object's.
 fn set_in_cluster(
     context: &Context<'_>,
-    kind: Kind,
+    kind: ObjectKind,
     oid: i64,
     cluster: i64,
     member: Member,

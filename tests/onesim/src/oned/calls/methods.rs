@@ -2,7 +2,7 @@
 
 use super::{Context, Failure, Method, Outcome, access, changes, code, images, networks, stored};
 use crate::clock;
-use crate::objects::{self, ALL, DATASTORE, GROUP, HOST, Kind, TEMPLATE, USER, VM, ZONE};
+use crate::objects::{self, ALL, DATASTORE, GROUP, HOST, ObjectKind, TEMPLATE, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
 use crate::oned::encryption::{decrypt_template, encrypt_template};
 use crate::oned::random_hex;
@@ -73,7 +73,7 @@ fn find_info(name: &str) -> Option<Method> {
 }
 
 /// The last parameter asks for encrypted attributes in clear.
-fn info(context: &Context<'_>, kind: Kind) -> Outcome {
+fn info(context: &Context<'_>, kind: ObjectKind) -> Outcome {
     let mut body = context.object(kind, context.int(1)?)?;
     if context.flag(if kind == TEMPLATE { 3 } else { 2 }) {
         decrypt_template(context.oned, &mut body);
@@ -83,7 +83,7 @@ fn info(context: &Context<'_>, kind: Kind) -> Outcome {
 
 /// This column of the objects of a pool, as the table has it. The parameters behind the filter are a range of ids, or with a negative
 /// end the first object and the size of a page (7.0.2, `PoolSQL::dump`).
-fn pool(context: &Context<'_>, kind: Kind, column: &str, condition: Option<String>) -> Outcome {
+fn pool(context: &Context<'_>, kind: ObjectKind, column: &str, condition: Option<String>) -> Outcome {
     let start = context.int(2).unwrap_or(-1);
     let end = context.int(3).unwrap_or(-1);
     let mut conditions = Vec::from_iter(condition);
@@ -92,7 +92,9 @@ fn pool(context: &Context<'_>, kind: Kind, column: &str, condition: Option<Strin
         limit = format!("LIMIT {}, {}", start.max(0), end.saturating_neg());
     } else if start != -1 {
         conditions.push(format!("oid >= {start}"));
-        conditions.extend((end != -1).then(|| format!("oid <= {end}")));
+        if end != -1 {
+            conditions.push(format!("oid <= {end}"));
+        }
     }
     let condition = if conditions.is_empty() {
         String::new()

@@ -1,7 +1,7 @@
 //! Edits of stored objects, which the calls share.
 
 use super::{Context, Failure};
-use crate::objects::Kind;
+use crate::objects::ObjectKind;
 use crate::xml::Element;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -13,7 +13,7 @@ pub(super) enum Member {
 /// Changes a stored object.
 pub(super) fn edit(
     context: &Context<'_>,
-    kind: Kind,
+    kind: ObjectKind,
     oid: i64,
     change: impl FnOnce(&mut Element),
 ) -> Result<(), Failure> {
@@ -25,7 +25,7 @@ pub(super) fn edit(
 /// Adds an id to a list of an object, or removes it.
 pub(super) fn set_member(
     context: &Context<'_>,
-    kind: Kind,
+    kind: ObjectKind,
     oid: i64,
     (list, id): (&str, i64),
     member: Member,

@@ -49,11 +49,11 @@ impl Fleet {
                 .map(run)
                 .collect::<Vec<_>>()
         };
-        for outcomes in thread::scope(|scope| {
-            [(); WORKERS]
-                .map(|()| scope.spawn(worker))
-                .map(thread::ScopedJoinHandle::join)
-        }) {
+        let results = thread::scope(|scope| {
+            let workers = [(); WORKERS].map(|()| scope.spawn(worker));
+            workers.map(thread::ScopedJoinHandle::join)
+        });
+        for outcomes in results {
             for outcome in outcomes.map_err(|_| anyhow!("a worker has panicked"))? {
                 match outcome {
                     Ok(guest) => self.guests.push(guest),
