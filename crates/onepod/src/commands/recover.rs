@@ -14,6 +14,7 @@ use onepod_os::error::Explain as _;
 use onepod_os::format;
 use onepod_os::http;
 use onepod_os::paths::Paths;
+use onepod_settings::federation;
 use onepod_status::report::StatusReport;
 use onepod_status::view::Status;
 use onepod_status::{InterruptedView, OperationView, Phase};
@@ -58,7 +59,8 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let answer = http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await;
     let report: StatusReport = serde_json::from_str(&body(answer)?)
         .explain(|error| format!("cannot parse the pod's answer: {error}"))?;
-    let InterruptedView { since, operations } = known(report.status)?;
+    let InterruptedView { since, operations } =
+        known(report.status, !report.guests.unreadable.is_empty(), paths)?;
     if let Some(command) = &args.command {
         return Box::pin(guests::run(command, &args.api, paths)).await;
     }
@@ -123,10 +125,21 @@ fn adoption(vm: i32) -> Advice {
     }
 }
 
-fn known(status: Status) -> Result<InterruptedView, Failure> {
+fn known(status: Status, has_damaged_objects: bool, paths: &Paths) -> Result<InterruptedView, Failure> {
+    // One damaged object can keep oned from listing its pool, and the other guests must not wait for its repair.
+    if status.interrupted.is_none() && status.ready && has_damaged_objects {
+        print_error("Interrupted operations are not known until the damaged objects are repaired");
+        return Ok(InterruptedView {
+            since: Timestamp::now(),
+            operations: Vec::new(),
+        });
+    }
     status.interrupted.ok_or_else(|| {
         match status.phase {
             Phase::Standby => "this front-end is a standby: ask the active one",
+            Phase::Running if status.ready && federation::is_single(paths) => {
+                "oned has not listed its virtual machines and images: see `onepod status`"
+            }
             Phase::Running if status.ready => {
                 "this front-end is one of several with OpenNebula's Raft, and cannot know what the drivers of the others do"
             }

@@ -18,13 +18,13 @@ const KINDS: [(&str, &[Value<'_>]); 8] = [
     ("secgroup", &[Text("NAME=a")]),
     ("vmgroup", &[Text("NAME=a")]),
     ("vrouter", &[Text("NAME=a")]),
-    ("vntemplate", &[Text("NAME=a VN_MAD=dummy")]),
+    ("vntemplate", &[Text("NAME=a VN_MAD=bridge")]),
     ("backupjob", &[Text("NAME=a KEEP_LAST=3")]),
     ("document", &[Text("NAME=a BODY=\"{}\""), Int(100)]),
     (
         "vn",
         &[
-            Text("NAME=a VN_MAD=dummy AR=[TYPE=IP4, IP=192.0.2.1, SIZE=4]"),
+            Text("NAME=a VN_MAD=bridge AR=[TYPE=IP4, IP=192.0.2.1, SIZE=4]"),
             Int(-1),
         ],
     ),
@@ -86,7 +86,7 @@ fn awkward_attributes_change_nothing(bed: &mut TestBed) -> Result<()> {
     }
     configure(bed)?;
     stand_in_hosts::prepare(bed)?;
-    declare(bed, "clusters: {declared: {}}")?;
+    declare(bed, "cloud: {clusters: {declared: {}}}")?;
     bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
     let front_end = bed.start_services()?;
     let host = StandIn::add(bed, 1)?;
