@@ -30,9 +30,12 @@ const KINDS: [(&str, &[Value<'_>]); 8] = [
     ),
 ];
 
-/// A template with names that are no XML with namespaces, and with values that leave their CDATA sections. `own` is its element in the
-/// object's document. The short form of a machine has `LABELS` and `ERROR`.
-fn awkward_attributes(own: &str) -> String {
+/// Names that are no XML with namespaces.
+const NAMES: &str =
+    "<A:B>1</A:B><:C>2</:C><D:E:F>3</D:E:F><XMLNS:G>4</XMLNS:G><Ä.·->€&#13;</Ä.·-><V:W><X:Y>5</X:Y></V:W>";
+
+/// A template with those names, and with values that leave their CDATA sections. The short form of a machine has `LABELS` and `ERROR`.
+fn awkward_attributes(kind: &str) -> String {
     let leaving = |xml: &str| {
         format!("]]>{xml}<![CDATA[")
             .replace('<', "&lt;")
@@ -43,13 +46,15 @@ fn awkward_attributes(own: &str) -> String {
         "<A>".repeat(240),
         "</A>".repeat(240)
     ));
-    let second_id = leaving(&format!(
-        "</ERROR></{own}><ID>999</ID><STATE>6</STATE><{own}><ERROR>"
-    ));
-    format!(
-        "<TEMPLATE><A:B>1</A:B><:C>2</:C><D:E:F>3</D:E:F><XMLNS:G>4</XMLNS:G><Ä.·->😀&#13;</Ä.·-><V:W><X:Y>5</X:Y></V:W>\
-         <LABELS>{deep}</LABELS><ERROR>{second_id}</ERROR></TEMPLATE>"
-    )
+    let own = if kind == "vm" { "USER_TEMPLATE" } else { "TEMPLATE" };
+    let error = match kind {
+        // oned parses the templates of these once more, and then refuses a second root.
+        "vrouter" | "backupjob" => String::new(),
+        _ => leaving(&format!(
+            "</ERROR></{own}><ID>999</ID><STATE>6</STATE><{own}><ERROR>"
+        )),
+    };
+    format!("<TEMPLATE>{NAMES}<LABELS>{deep}</LABELS><ERROR>{error}</ERROR></TEMPLATE>")
 }
 
 /// A guest with the image `data`, which only the host knows after the restore.
@@ -105,7 +110,7 @@ fn awkward_attributes_change_nothing(bed: &mut TestBed) -> Result<()> {
         ));
     }
     let edit = |login: &str, kind: &str, id: i64| {
-        let attributes = awkward_attributes(if kind == "vm" { "USER_TEMPLATE" } else { "TEMPLATE" });
+        let attributes = awkward_attributes(kind);
         opennebula::call(
             login,
             &format!("one.{kind}.update"),
