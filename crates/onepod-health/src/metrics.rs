@@ -94,14 +94,14 @@ impl Scrape {
                 ("release", status.release.as_deref().unwrap_or("unknown")),
             ],
         )?;
-        let started =
+        let fraction_of_second =
             f64::from(i32::try_from(status.started_at.as_millisecond() % 1000).unwrap_or(0)) / 1000.0;
         out.gauge(
             "onepod_start_time_seconds",
             "Start time of onepod, in seconds since 1970.",
             [(
                 vec![],
-                seconds_since_1970(status.started_at.as_second()) + started,
+                seconds_since_1970(status.started_at.as_second()) + fraction_of_second,
             )],
         )?;
         out.gauge(
@@ -173,39 +173,42 @@ impl Scrape {
         out.gauge(
             "onepod_service_essential",
             "1 for a service that the pod's readiness requires.",
-            services().map(|service| (of(&service.name), u64::from(service.essential))),
+            services().map(|service| (service_label(&service.name), u64::from(service.essential))),
         )?;
         out.counter(
             "onepod_service_restarts",
             "Restarts of a service.",
-            services().map(|service| (of(&service.name), u64::from(service.restarts))),
+            services().map(|service| (service_label(&service.name), u64::from(service.restarts))),
         )?;
         out.counter(
             "onepod_log_records",
             "Log records of a service; a stack trace of many lines is one record.",
-            self.records.iter().map(|(service, total)| (of(service), *total)),
+            self.records
+                .iter()
+                .map(|(service, total)| (service_label(service), *total)),
         )?;
         out.gauge(
             "onepod_service_start_seconds",
             "Seconds from the last start of a service until it was ready.",
             self.start_seconds
                 .iter()
-                .map(|(service, seconds)| (of(service), *seconds)),
+                .map(|(service, seconds)| (service_label(service), *seconds)),
         )?;
         out.gauge(
             "onepod_service_memory_bytes",
             "Resident memory of all processes of a service.",
-            services().filter_map(|service| Some((of(&service.name), service.memory_kib? * 1024))),
+            services().filter_map(|service| Some((service_label(&service.name), service.memory_kib? * 1024))),
         )?;
         out.counter(
             "onepod_service_cpu_seconds",
             "Processor time of all processes of a service since the start of the pod.",
-            services().filter_map(|service| Some((of(&service.name), service.cpu_seconds?))),
+            services().filter_map(|service| Some((service_label(&service.name), service.cpu_seconds?))),
         )?;
         out.gauge(
             "onepod_service_processes",
             "Running processes of a service.",
-            services().filter_map(|service| Some((of(&service.name), u64::from(service.processes?)))),
+            services()
+                .filter_map(|service| Some((service_label(&service.name), u64::from(service.processes?)))),
         )
     }
 
@@ -221,7 +224,7 @@ impl Scrape {
                 let mut buckets: Vec<(f64, u64)> = BOUNDS.into_iter().zip(probe.buckets).collect();
                 let beyond = probe.count - probe.buckets.iter().sum::<u64>();
                 buckets.push((f64::INFINITY, beyond));
-                let labels: Labels<'_> = of(&probe.name);
+                let labels: Labels<'_> = service_label(&probe.name);
                 metric.encode_family(&labels)?.encode_histogram::<NoLabelSet>(
                     probe.sum,
                     probe.count,
@@ -233,7 +236,9 @@ impl Scrape {
         out.counter(
             "onepod_probe_failures",
             "Failed readiness probes of a service.",
-            self.probes.iter().map(|probe| (of(&probe.name), probe.failures)),
+            self.probes
+                .iter()
+                .map(|probe| (service_label(&probe.name), probe.failures)),
         )
     }
 
@@ -513,7 +518,7 @@ impl Scrape {
     }
 }
 
-fn of(service: &str) -> Labels<'_> {
+fn service_label(service: &str) -> Labels<'_> {
     vec![("service", service)]
 }
 

@@ -38,7 +38,7 @@ pub(crate) fn prepare(
     oneadmin: &Oneadmin,
     stage: &Stage,
 ) -> Result<(), CredentialsError> {
-    let users = match oneadmin {
+    let why_in_use = match oneadmin {
         Oneadmin::Missing => None,
         Oneadmin::Present => Some("the database has users".to_owned()),
         Oneadmin::Unknown(reason) => {
@@ -48,22 +48,22 @@ pub(crate) fn prepare(
             Some(format!("the database may have users ({reason})"))
         }
     };
-    one_auth(settings, paths, users.as_deref(), stage)?;
-    one_key(settings, paths, users.as_deref(), stage)?;
+    one_auth(settings, paths, why_in_use.as_deref(), stage)?;
+    one_key(settings, paths, why_in_use.as_deref(), stage)?;
     fireedge_key(settings, paths, stage)?;
-    if users.is_none() && settings.serveradmin_secret().is_none() {
-        // oned insists on creating the first secret, which is as weak as its keys.
+    if why_in_use.is_none() && settings.serveradmin_secret().is_none() {
+        // oned insists on creating serveradmin's first secret, and generates it weakly. This file has it replaced after the start.
         files::write(&paths.serveradmin_rotation(), b"", 0o600)?;
     }
-    service_files(paths, users.is_none(), stage)
+    service_files(paths, why_in_use.is_none(), stage)
 }
 
 /// Keeps a usable `one_auth`. Otherwise the password comes from the setting, from an earlier attempt to change it, or, for a
-/// database without users, from a generator. `users` says that the database has users, or may have some.
+/// database without users, from a generator. `why_in_use` says that the database has users, or may have some.
 fn one_auth(
     settings: &Settings,
     paths: &Paths,
-    users: Option<&str>,
+    why_in_use: Option<&str>,
     stage: &Stage,
 ) -> Result<(), CredentialsError> {
     let path = paths.one_auth();
@@ -89,12 +89,12 @@ fn one_auth(
     };
     let attempted = auth::candidates(&path)?;
     let known = setting.or(attempted.first().map(Login::password));
-    let password = match (known, users) {
+    let password = match (known, why_in_use) {
         (Some(known), _) => known.clone(),
         (None, None) => Secret::new(Alphanumeric.sample_string(&mut rand::rng(), PASSWORD_LENGTH)),
-        (None, Some(users)) => {
+        (None, Some(why_in_use)) => {
             return Err(CredentialsError::Missing(format!(
-                "{} {fault}, but {users}: a generated password would be wrong. Set ONEADMIN_PASSWORD to oneadmin's current \
+                "{} {fault}, but {why_in_use}: a generated password would be wrong. Set ONEADMIN_PASSWORD to oneadmin's current \
                  password, or restore the file",
                 path.display()
             )));
@@ -126,7 +126,7 @@ fn one_auth(
 fn one_key(
     settings: &Settings,
     paths: &Paths,
-    users: Option<&str>,
+    why_in_use: Option<&str>,
     stage: &Stage,
 ) -> Result<(), CredentialsError> {
     let path = paths.one_key();
@@ -152,7 +152,7 @@ fn one_key(
         (Some(_), _) => {}
         (None, Some(given)) => {
             files::write(&path, format!("{}\n", given.expose()).as_bytes(), 0o600)?;
-            if users.is_some() {
+            if why_in_use.is_some() {
                 tracing::info!(
                     "credentials: {} did not exist and now contains ONE_KEY; attributes that were encrypted with another key \
                      cannot be read",
@@ -161,9 +161,9 @@ fn one_key(
             }
         }
         (None, None) => {
-            if let Some(users) = users {
+            if let Some(why_in_use) = why_in_use {
                 return Err(CredentialsError::Missing(format!(
-                    "{} does not exist, but {users}: oned would silently create a new key, and could never again read what \
+                    "{} does not exist, but {why_in_use}: oned would silently create a new key, and could never again read what \
                      the old one encrypted (passwords of datastores, hosts and clusters, for example). Set ONE_KEY to the old \
                      key, or restore the file. If the key is lost, set ONE_KEY to a new one (openssl rand -hex 32), and enter \
                      those attributes again",

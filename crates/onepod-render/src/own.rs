@@ -28,8 +28,8 @@ const LISTENING: &str = "the address to listen on";
 
 const ROLE: &str = "ONEPOD_ZONE_ROLE";
 
-/// The values for a file of a release, of which this is the text. A mounted file keeps its own address to listen on if the server
-/// can be reached there.
+/// onepod's own edits of `file`, whose content is `text`. A mounted file keeps its own address to listen on if the server can be
+/// reached there.
 pub(super) fn edits(
     file: &File,
     settings: &Settings,
@@ -40,7 +40,7 @@ pub(super) fn edits(
     let any_address = settings.any_address().to_string();
     let listening = |key: &Key| (!is_mounted).then(|| edit(LISTENING, key, &any_address));
     match file.section {
-        // gRPC takes 0.0.0.0 for the addresses of IPv6 too (seen with 7.4.0).
+        // gRPC's address needs no edit, because its 0.0.0.0 covers IPv6 too (seen with 7.4.0).
         "oned" => Ok(oned(settings, release)
             .into_iter()
             .chain(federation(settings))
@@ -143,7 +143,9 @@ fn federation(settings: &Settings) -> Vec<Edit> {
 
 /// Without an address, a slave refuses every change of a shared object by gRPC. A release without gRPC lacks the key.
 fn grpc_bridge(settings: &Settings, text: &str) -> Option<Edit> {
-    settings.zone_link().and(settings.zone_id())?;
+    if settings.zone_link().is_none() || settings.zone_id().is_none() {
+        return None;
+    }
     let file = Document::parse(text).ok()?;
     let is_unset = keys::FEDERATION_MASTER_GRPC.read(&file)?.is_empty();
     is_unset.then(|| edit(ROLE, &keys::FEDERATION_MASTER_GRPC, GRPC_BRIDGE))

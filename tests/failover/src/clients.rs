@@ -1,5 +1,5 @@
 //! Clients that write and read through the Service, and record what they learn. The objects are users. Each has one register: an
-//! attribute, the password or a quota. The proxy's cache has the last two in different tables.
+//! attribute, the password or a quota. The last two exercise different tables of the proxy's cache.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -136,6 +136,7 @@ impl<S: Service> Shared<S> {
                 if rand::random() {
                     self.read(client, object.id);
                 } else if !self.write(client, object.id) {
+                    // The outcome is unknown, so the object is not used again.
                     lock(&self.objects)[slot] = None;
                 }
             }
@@ -238,8 +239,8 @@ impl<S: Service> Shared<S> {
 
     /// Adds all objects as each server has them now, also those whose creation was not acknowledged.
     ///
-    /// Each server is read twice, in turns: a write with an unknown outcome may be executed between two reads, but only once. So it does not
-    /// explain servers that differ.
+    /// Each server is read twice, in turns: a write with an unknown outcome may be executed between two reads, but only once. That tells
+    /// a late write from servers that really differ.
     fn read_all(&self, clients: usize) -> Result<()> {
         let servers = self.service.settled()?;
         let readers = (clients + 1..).zip(&servers);

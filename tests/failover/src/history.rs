@@ -56,10 +56,10 @@ impl History {
         lock(&self.records).push(record);
     }
 
-    /// When clients learned that a write was executed that they had sent after `since`, in order.
+    /// The sorted times of the answers to the writes that were sent at or after `since`.
     pub(crate) fn acknowledged(&self, since: u64) -> Vec<u64> {
         let records = lock(&self.records);
-        // Clients wait for this lock, so the search ends at the first record that was complete before.
+        // Clients wait for this lock, so the search ends at the first answer before `since`.
         let writes = records
             .iter()
             .rev()

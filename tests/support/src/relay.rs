@@ -110,7 +110,7 @@ pub fn refusing_every_other(server: SocketAddr) -> Result<SocketAddr> {
     Ok(address)
 }
 
-/// Not `procfs::net::snmp`, which fails on kernels without UDP-Lite.
+/// How many attempts to connect have failed in this network namespace. `procfs::net::snmp` fails on kernels without UDP-Lite.
 fn refused() -> Result<u64> {
     let counters = fs::read_to_string("/proc/net/snmp")?;
     let mut rows = counters.lines().filter(|line| line.starts_with("Tcp:"));

@@ -96,16 +96,16 @@ pub(super) fn count(number: usize) -> f64 {
 pub(super) const KIB: f64 = 1024.0;
 pub(super) const MIB: f64 = 1024.0 * 1024.0;
 
-/// Where the samples of a metric come from.
+/// Where the samples of a metric come from. Each `usize` is a field of the object, as `fields!` declares it.
 #[derive(Clone, Copy)]
 pub(super) enum Sample {
-    /// The value with this number, times the unit.
+    /// The field, times a unit.
     Number(usize, f64),
-    /// The value with this number, or the other one if it has none.
+    /// The field, or a default if the object lacks it.
     NumberOr(usize, f64),
-    /// The value with this number, which may have decimals.
+    /// The field, which may have decimals.
     Decimal(usize),
-    /// How often the elements with these numbers occur.
+    /// How often these fields occur.
     Count(&'static [usize]),
 }
 

@@ -19,7 +19,7 @@ pub(super) struct Purge {
 }
 
 impl Purge {
-    /// Returns the number of removed folders. A folder that cannot be removed does not keep the others.
+    /// Returns the number of removed folders. After a failure it goes on with the others, and returns the first error.
     pub(super) fn remove_folders(&self, paths: &Paths) -> Result<usize, FileError> {
         let mut count = 0;
         let mut outcome = Ok(());
@@ -40,7 +40,8 @@ impl Purge {
     /// still run. So such a folder goes only if this database has given out its id, and if it is as old as a purged machine.
     fn covers(&self, id: u32, folder: &Path) -> bool {
         let is_old = || last_change(folder).is_ok_and(|time| time < self.cutoff.as_second());
-        !self.after.contains(&id) && (self.before.contains(&id) || (Some(id) <= self.last_id && is_old()))
+        let was_given_out = self.last_id.is_some_and(|last| id <= last);
+        !self.after.contains(&id) && (self.before.contains(&id) || (was_given_out && is_old()))
     }
 }
 

@@ -41,7 +41,7 @@ impl Relay {
         let marking = if self.lease_handle.is_some() {
             Marking::UnderLease
         } else {
-            Marking::Unmarked
+            Marking::WithoutLease
         };
         let server = client::log_in(&mut client, &self.upstream, marking).await?;
         // Either side may close the connection at any time.

@@ -1,7 +1,7 @@
 //! Dumps of the database on the volume: the space that one needs, its name, whether it is complete, and which are kept.
 //!
-//! The vendor's `onedb` writes those of sqlite. Its dumps of a server begin with DROP DATABASE, which would take the lease and the marker
-//! away while one is restored.
+//! The vendor's `onedb` dumps only sqlite here. Its dump of a server begins with DROP DATABASE, whose restore would delete the lease and
+//! the record of the running migration.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -60,7 +60,7 @@ pub(super) fn unfinished(paths: &Paths) -> PathBuf {
     paths.dumps().join("unfinished-dump")
 }
 
-/// The new name is on the disk before a marker has it.
+/// Also syncs the directory, so that the file exists before the migration's record names it.
 pub(super) fn rename(unfinished: &Path, file: &Path) -> Result<(), FileError> {
     fs::rename(unfinished, file)
         .and_then(|()| File::open(file.parent().unwrap_or(file))?.sync_all())

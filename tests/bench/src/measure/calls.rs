@@ -255,7 +255,8 @@ impl Tenant {
     }
 
     fn instantiate(&self) -> Result<()> {
-        let arguments = [Int(self.template), Text(""), Bool(true), Text(""), Bool(false)];
+        let (name, is_on_hold, attributes, is_persistent) = (Text(""), Bool(true), Text(""), Bool(false));
+        let arguments = [Int(self.template), name, is_on_hold, attributes, is_persistent];
         let vm = call(&self.session, "one.template.instantiate", &arguments)?.parse()?;
         self.on_hold
             .lock()
@@ -275,8 +276,9 @@ impl Tenant {
         };
         let place = [Int(vm), Int(0), Bool(false), Int(self.datastore), Text("")];
         call(&self.oneadmin, "one.vm.deploy", &place)?;
-        wait_for("<LCM_STATE>3<")?;
+        let (running, done) = ("<LCM_STATE>3<", "<STATE>6<");
+        wait_for(running)?;
         call(&self.session, "one.vm.action", &[Text("terminate-hard"), Int(vm)])?;
-        wait_for("<STATE>6<")
+        wait_for(done)
     }
 }

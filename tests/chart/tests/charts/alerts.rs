@@ -54,7 +54,7 @@ pub(crate) fn alerts() -> BTreeMap<String, Value> {
         .collect();
     let name = |rule: &Value| rule["alert"].as_str().unwrap().to_owned();
     let named: BTreeMap<_, _> = rules.iter().map(|rule| (name(rule), (*rule).clone())).collect();
-    assert!(!named.is_empty(), "two alerts have one name");
+    assert!(!named.is_empty(), "alerts.yaml has no alerts");
     assert!(named.len() == rules.len(), "two alerts have one name");
     named
 }
@@ -288,6 +288,7 @@ fn every_alert_names_the_place_and_the_next_step() {
         for (part, words) in [
             ("the namespace", ["$labels.namespace", "NAMESPACE"]),
             ("the pod or the volume", ["pod", "volume"]),
+            // A command, or a value of the database's chart.
             ("the next step", ["\"kubectl ", "mariadb."]),
         ] {
             assert!(

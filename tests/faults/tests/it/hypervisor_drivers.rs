@@ -25,6 +25,7 @@ fn only_selected_start(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     ensure!(loaded(bed)? == ["kvm"]);
     let monitord = fs::read_to_string(bed.pod.path("etc/monitord.conf"))?;
+    // The arguments of each driver end with `-w 90` and its name.
     ensure!(monitord.contains("90 kvm"), "no `90 kvm`: {monitord}");
     ensure!(!monitord.contains("90 lxc"), "unexpected `90 lxc`: {monitord}");
     // Nothing monitors it.
@@ -48,6 +49,7 @@ fn remotes_move_in_7_6(bed: &mut TestBed) -> Result<()> {
     const PACKAGED: &str = "usr/share/onepod/etc/oned.conf";
     const DIRECTORY: &str = "/var/lib/one-remotes";
     bed.pod.add_volume(DIRECTORY)?;
+    // A volume's folder is named after its path, with dashes.
     chown(bed.pod.path(&DIRECTORY.replace('/', "-")), Some(ONEADMIN), None)?;
     let front_end = bed.start_with_data()?;
     let shell = |script: &str| front_end.run(&["bash", "-ec", script]);
@@ -67,6 +69,7 @@ fn remotes_move_in_7_6(bed: &mut TestBed) -> Result<()> {
     let current = client(DIRECTORY, id)?;
     let of_another_host = client("/tmp/old", "999")?;
 
+    // As in a release without that key.
     let packaged = bed.image.read(PACKAGED)?;
     bed.image
         .write(PACKAGED, &packaged.replace("SCRIPTS_REMOTE_DIR", "#"), 0o644)?;

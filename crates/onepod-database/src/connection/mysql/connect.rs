@@ -25,13 +25,14 @@ pub async fn connect(server: &MySql) -> Result<Conn, MySqlError> {
     let serving = tokio::spawn(async move {
         let (mut client, _) = within(REQUEST_TIMEOUT, async { Ok(listener.accept().await?) }).await?;
         drop(listener);
-        let server = client::log_in(&mut client, &upstream, Marking::Unmarked).await?;
+        let server = client::log_in(&mut client, &upstream, Marking::WithoutLease).await?;
         copy_until_closed(client, server).await;
         Ok::<_, MySqlError>(())
     });
     within(REQUEST_TIMEOUT, async {
         match Conn::new(options).await {
             Ok(connection) => Ok(connection),
+            // The client sees only a closed socket, and the proxy knows why.
             Err(error) => match serving.await {
                 Ok(Err(cause)) => Err(cause),
                 _ => Err(error.into()),

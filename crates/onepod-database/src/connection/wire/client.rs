@@ -14,7 +14,7 @@ use crate::connection::server::{self, MySqlError, REQUEST_TIMEOUT};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Marking {
     UnderLease,
-    Unmarked,
+    WithoutLease,
 }
 
 /// Logs a program in, and returns its connection to the server. The error says why the login has failed; the program gets it too.

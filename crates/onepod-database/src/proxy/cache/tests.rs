@@ -8,6 +8,11 @@ use super::store::{MAX_BYTES, lifetime};
 use super::*;
 use crate::connection::wire::packet::{QUERY, encode};
 
+/// Positions in `TABLES`.
+const USER_POOL: usize = 0;
+const GROUP_POOL: usize = 1;
+const USER_QUOTAS: usize = 2;
+
 fn access(statement: &str) -> Access {
     Access::of(&[&[QUERY], statement.as_bytes()].concat())
 }
@@ -32,10 +37,14 @@ fn the_statements_of_a_call_are_lookups_and_a_write_names_its_rows() {
     for (statement, expected) in [
         (
             "SELECT oid FROM user_pool WHERE BINARY name = 'José'",
-            Access::Lookup(0, Source::AnsweredId),
+            Access::Lookup(USER_POOL, Source::AnsweredId),
         ),
-        ("SELECT body FROM group_pool WHERE oid = 7", lookup(1)),
-        ("SELECT body FROM user_quotas WHERE user_oid = 71", lookup(2)),
+        ("SELECT body FROM group_pool WHERE oid = 7", lookup(GROUP_POOL)),
+        // 71 is in the bucket of 7.
+        (
+            "SELECT body FROM user_quotas WHERE user_oid = 71",
+            lookup(USER_QUOTAS),
+        ),
         ("SELECT body FROM user_pool WHERE oid = 1 FOR UPDATE", none),
         (
             "SELECT body FROM user_pool WHERE name = 'a' OR RAND() < '1'",
@@ -77,6 +86,7 @@ fn the_id_of_a_name_outlives_only_changes_of_other_rows() {
         let Lookup::Miss(ticket) = look_up() else {
             panic!("an empty cache has an answer")
         };
+        // A result of MySQL: the number of columns, the column, an end, rows with the text 7, and an end.
         let columns: [&[u8]; 2] = [b"\x01", b"\x03def"];
         let end: [&[u8]; 1] = [b"\xfe"];
         let payloads = [&columns[..], &end, &vec![&b"\x017"[..]; rows], &end].concat();
@@ -159,6 +169,7 @@ proptest! {
             let table = ROWS[row].0;
             let rows = Rows::with_id(ROWS[row].1);
             let source = if choice % 2 == 0 { Source::Rows(rows) } else { Source::AnsweredId };
+            // An idle session lets time pass (0), misses a write by somebody else (1), writes (2 to 4), or reads.
             sessions[session] = match (sessions[session].take(), choice) {
                 (None, 0) => {
                     now += lifetime(table) * 3 / 10;

@@ -88,7 +88,8 @@ fn emptying_keeps_the_directory_and_does_not_follow_links() {
     put(&trees.to, "a/b/c", "");
     symlink(outside.parent().unwrap(), trees.to.join("link")).unwrap();
     let before = fs::metadata(&trees.to).unwrap().ino();
-    assert!(empty(&trees.to).unwrap().is_empty());
+    let left_over = empty(&trees.to).unwrap();
+    assert!(left_over.is_empty());
     assert!(names(&trees.to).unwrap().is_empty());
     assert_eq!(fs::metadata(&trees.to).unwrap().ino(), before);
     assert!(outside.exists());

@@ -11,7 +11,7 @@ use super::*;
 use crate::log::tests::Logs;
 use crate::log::{Format, rotate};
 
-/// A directory with a followed log, and the stream.
+/// A directory with a followed log, and the output to which the follower copies its lines.
 struct Scene {
     logs: Logs,
     follower: Follower,
@@ -314,5 +314,6 @@ fn the_number_of_files_and_of_bytes_at_once_is_limited() {
     assert!((1..=MAX_CATCH_UP_CHUNKS).contains(&lines), "{lines}");
     let sources = scene.follower.lock();
     assert_eq!(sources[0].files.len(), MAX_FILES);
+    // Files beyond the limit are reported once, under the path of their directory.
     assert!(sources[0].skipped.paths.contains(scene.logs.0.path()));
 }

@@ -8,6 +8,7 @@ use crate::backup_steps::{back_up, configure};
 use crate::prelude::*;
 use crate::tenants::wait_for;
 
+/// The test hosts are in 10.215.24.0/24.
 const NETWORK: u8 = 24;
 const POWERED_OFF: (&str, &str) = ("STATE", "8");
 
@@ -88,6 +89,7 @@ fn a_datastore_without_its_times_loses_no_data(bed: &mut TestBed) -> Result<()> 
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &back_up(&front_end)?);
     bed.call("one.vm.detach", &[Int(0), Int(2)])?;
     wait_for(bed, "image", 3, ("STATE", "1"))?;
+    // As after a copy of the datastore without its times, the images look newer than the disks on the host.
     for file in &files {
         front_end.run(&["touch", "--date=2 seconds", file])?;
     }
@@ -111,6 +113,7 @@ fn a_datastore_without_its_times_loses_no_data(bed: &mut TestBed) -> Result<()> 
     bed.call("one.vm.action", &[Text("terminate-hard"), Int(0)])?;
     wait_for(bed, "vm", 0, ("STATE", "6"))?;
     let new: i64 = text(&vm, "IMAGE_ID").parse()?;
+    // The former images of the disks 0 and 1 keep the old pattern. That of disk 2 and both new images have the new one.
     for (id, pattern) in [(1, 1), (2, 1), (3, 2), (new, 2), (new + 1, 2)] {
         wait_for(bed, "image", id, ("STATE", "1"))?;
         let image = bed.call("one.image.info", &[Int(id)])?;

@@ -18,8 +18,8 @@ pub(super) enum State {
 }
 
 impl State {
-    /// Whether a guest in this state may be shown in `restored` after a restore. An adoption gives up saved memory, and no host knows
-    /// what a guest without a host was waiting for.
+    /// Whether a guest in this state may be shown in `restored` after a restore. `onepod recover adopt` drops a suspended guest's
+    /// memory, and the states of guests without a host cannot be told apart.
     pub(super) fn may_return_as(self, restored: Self) -> bool {
         let has_no_host = |state| {
             matches!(
@@ -117,7 +117,7 @@ impl Vm {
         numbers(self.get("BACKUP_IDS"), "ID")
     }
 
-    /// Without those that are done, as a discarded one is.
+    /// The ids of the scheduled actions that have not run. A discarded one counts as run.
     pub(super) fn schedules(&self) -> Vec<i64> {
         let mut actions = elements(&self.xml, "SCHED_ACTION");
         actions.retain(|action| text(action, "DONE") == "-1");
