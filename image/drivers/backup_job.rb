@@ -11,13 +11,18 @@ class OnepodBackupJob
 
   # Raises an OnepodRefusal. `id` is the word of the backup's command, which oned takes from the machine.
   def self.check_backup(id, machine_id, config)
+    foreign = ordering(id, machine_id, config).find { |job| !job.may_have?(machine_id) } or return
+    raise OnepodRefusal, "The owner of backup job #{foreign.id} may not manage this virtual machine."
+  end
+
+  # The jobs that can have ordered a backup of the machine: the one that it names, and those that wait for it.
+  def self.ordering(id, machine_id, config)
     jobs = OnepodApi.pool('backupjob', -2, -1, -1).map { |job| new(job, config) }
     raise OnepodRefusal, "Backup job #{id} does not exist any more." unless [NO_JOB, *jobs.map(&:id)].include?(id)
 
-    ordering = jobs.select { |job| job.id == id || job.waits_for?(machine_id) }
-    foreign = ordering.find { |job| !job.may_have?(machine_id) } or return
-    raise OnepodRefusal, "The owner of backup job #{foreign.id} may not manage this virtual machine."
+    jobs.select { |job| job.id == id || job.waits_for?(machine_id) }
   end
+  private_class_method :ordering
 
   # `job` is oned's XML element, and `config` is oned's configuration as the driver has read it.
   def initialize(job, config)
