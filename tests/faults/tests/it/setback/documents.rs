@@ -200,3 +200,35 @@ fn a_damaged_object_is_named_and_stays_protected(bed: &mut TestBed) -> Result<()
     ensure!(!confirmed.contains("<LOCK>"), "{confirmed}");
     Ok(())
 }
+
+#[fault]
+fn the_page_repairs_a_vm_that_breaks_the_list(bed: &mut TestBed) -> Result<()> {
+    const PAGE: &str = include_str!("../../../../../docs/troubleshooting.md");
+    if !bed.has_real_packages_for("the short document and onedb") {
+        return Ok(());
+    }
+    let front_end = bed.start_services()?;
+    // The page's example is VM 7.
+    for _ in 0..=7 {
+        bed.call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?;
+    }
+    bed.query(
+        "UPDATE opennebula.vm_pool SET body = REPLACE(body, '</NAME>', '</NAM>'), \
+         short_body = REPLACE(short_body, '</NAME>', '</NAM>') WHERE oid = 7",
+    )?;
+    wait_for_status(&front_end, &["damaged XML for VM 7."])?;
+
+    let section = PAGE
+        .split("\n## ")
+        .find(|section| section.starts_with("An object cannot be read"))
+        .context("the page has no such section")?;
+    for command in section
+        .lines()
+        .filter_map(|line| line.strip_prefix("kubectl opennebula exec -- "))
+    {
+        front_end.run(&["sh", "-c", command])?;
+    }
+    let status = wait_for_status(&front_end, &["VMs: 8 "])?;
+    ensure!(!status.contains("damaged"), "{status}");
+    Ok(())
+}
