@@ -24,7 +24,7 @@ use crate::repository::restic::{Restic, Snapshot};
 use crate::repository::writer::Writer;
 use crate::repository::{drill_results, used_ids};
 use crate::restore::volume;
-use crate::{BackupError, cloud_id, configured, dump};
+use crate::{BackupError, cloud_id, configured, dump, guest_folders};
 
 pub(crate) mod retention;
 pub mod status;
@@ -136,6 +136,7 @@ impl Backups {
         };
         running.step("saving the files");
         self.write_notes(&settings, &manifest)?;
+        let _folders = guest_folders::Collected::new(&settings, &self.paths).await?;
         let mut tags = vec![format!(
             "{TAG},cloud={},dump={},release={}",
             manifest.cloud, manifest.dump, manifest.release

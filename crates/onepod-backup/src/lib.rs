@@ -26,6 +26,7 @@ mod compat;
 pub mod create;
 mod dump;
 mod error;
+mod guest_folders;
 pub mod installation;
 mod manifest;
 pub mod password;

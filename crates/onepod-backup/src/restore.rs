@@ -18,7 +18,7 @@ use crate::installation::replacement::Replacement;
 use crate::manifest::{self, Manifest};
 use crate::repository::list::Entry;
 use crate::repository::used_ids;
-use crate::{BackupError, Restic, cloud_id, dump};
+use crate::{BackupError, Restic, cloud_id, dump, guest_folders};
 
 pub mod decision;
 pub mod install_files;
@@ -156,6 +156,7 @@ impl<'a> Candidate<'a> {
         } = self.plan;
         if self.request.is_volume_only {
             let mut report = self.files.place(paths)?;
+            report.warnings.extend(guest_folders::put_back(settings, paths));
             report.warnings.extend(absent_files(settings, paths).await?);
             return Ok((installation, report));
         }
@@ -166,6 +167,10 @@ impl<'a> Candidate<'a> {
         let mut replacement =
             Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
         let mut report = self.files.place(paths)?;
+        // A clone starts no guest, and its datastores can be mounts of the original's.
+        if !is_clone {
+            report.warnings.extend(guest_folders::put_back(settings, paths));
+        }
         let old = self.old.as_deref();
         report
             .warnings

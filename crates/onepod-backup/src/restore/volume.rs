@@ -191,7 +191,7 @@ fn has_files(mount: &Path, original: &Path) -> bool {
     names.any(|name| install_files::has_other_files(&mount.join(name), &original.join(name)))
 }
 
-fn remove_directory(path: &Path) -> Result<(), FileError> {
+pub(crate) fn remove_directory(path: &Path) -> Result<(), FileError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(failed("remove", path)(error)),
         _ => Ok(()),

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use one_objects::image;
 use one_objects::vm::{self, LcmState};
-use one_objects::xml::Node;
+use one_objects::xml::{self, Node};
+use one_objects::{datastore, image};
 use oned_conf::Document;
 use onepod_os::error::BoxError;
 use onepod_os::files;
@@ -78,6 +78,18 @@ pub async fn list(location: &Path, settings: &Settings, paths: &Paths) -> Result
     })
     .await?;
     Ok(found)
+}
+
+/// The ids of the system datastores on Ceph. The front-end has the folders of their guests without a host, but none of their disks.
+pub async fn ceph_system_datastores(settings: &Settings, paths: &Paths) -> Result<Vec<i64>, QueryError> {
+    let is_it = |body: &str| {
+        xml::Document::parse(body).is_ok_and(|document| {
+            let datastore = document.root();
+            datastore.number("TYPE") == Some(datastore::Type::System) && datastore.string("TM_MAD") == "ceph"
+        })
+    };
+    let all = datastores::list(settings, paths).await?.into_iter();
+    Ok(all.filter_map(|(body, id)| is_it(&body).then_some(id)).collect())
 }
 
 /// The condition for the machines whose disks have left their host, or are on their way. A resumed one is pending first.

@@ -5,6 +5,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use one_objects::datastore;
 use one_xmlrpc::Element;
 use onepod_database::local_files::{self, DEFAULT_LOCATION};
 use onepod_os::error::BoxError;
@@ -17,6 +18,9 @@ use crate::import::machine::Folder;
 
 /// With these transfer drivers, the front-end has the only files.
 const LOCAL_DRIVERS: [&str; 3] = ["local", "ssh", "fs_lvm_ssh"];
+/// With these, the disks stay on their storage, but the folder of a stopped or undeployed guest moves to the front-end. It has the
+/// guest's UEFI variables and its TPM.
+const FOLDER_DRIVERS: [&str; 2] = ["ceph", "lvm"];
 /// With these, the hosts use the same files.
 const SHARED_DRIVERS: [&str; 3] = ["shared", "qcow2", "fs_lvm"];
 /// Their commands need root or block devices.
@@ -120,7 +124,8 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
 /// `None` if the front-end has none of its files.
 fn way(datastore: &Element, folder: Option<&Folder>) -> Option<Way> {
     let driver = datastore.text_at("TM_MAD");
-    if LOCAL_DRIVERS.contains(&driver) {
+    let is_system = datastore.text_at("TYPE").parse() == Ok(datastore::Type::System.number());
+    if LOCAL_DRIVERS.contains(&driver) || (is_system && FOLDER_DRIVERS.contains(&driver)) {
         Some(if folder.is_some_and(is_on_network) {
             Way::Mount
         } else {

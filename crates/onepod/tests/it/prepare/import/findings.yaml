@@ -38,11 +38,12 @@ datastores:
   sql: >
     INSERT INTO datastore_pool (oid, body) VALUES (1, '<DATASTORE><TM_MAD>ssh</TM_MAD></DATASTORE>'),
     (102, '<DATASTORE><TM_MAD>ceph</TM_MAD></DATASTORE>'), (103, '<DATASTORE><TM_MAD>ssh</TM_MAD></DATASTORE>'),
-    (100, '<DATASTORE><TM_MAD>shared</TM_MAD></DATASTORE>'), (101, '<DATASTORE><TM_MAD>ssh</TM_MAD></DATASTORE>');
+    (100, '<DATASTORE><TM_MAD>shared</TM_MAD></DATASTORE>'), (101, '<DATASTORE><TM_MAD>ssh</TM_MAD></DATASTORE>'),
+    (104, '<DATASTORE><TYPE>1</TYPE><TM_MAD>ceph</TM_MAD></DATASTORE>');
     INSERT INTO image_pool (oid, body) VALUES
     (0, '<IMAGE><NAME>a</NAME><STATE>1</STATE><DATASTORE_ID>1</DATASTORE_ID><SOURCE><![CDATA[/var/lib/one//datastores/1/a]]></SOURCE></IMAGE>')
   files: {datastores.txt: "1 1099511627776 ext4 /dev/sda\n100 9000 ext4 /dev/sda\n101 9 nfs4 filer:/one\n"}
-  findings: [is its file server, Datastore 100 is shared, "Mount filer:/one at", set BRIDGE_LIST, persistence.size=, DATASTORES="/var/lib/one/datastores/1 /var/lib/one/datastores/103"]
+  findings: [is its file server, Datastore 100 is shared, "Mount filer:/one at", set BRIDGE_LIST, set BRIDGE_LIST, persistence.size=, DATASTORES="/var/lib/one/datastores/1 /var/lib/one/datastores/103 /var/lib/one/datastores/104"]
 
 what 7.0 drops, beside a driver of the operator:
   sql: >
