@@ -33,6 +33,20 @@ pub struct GuestsView {
     pub unreadable: Vec<String>,
 }
 
+impl GuestsView {
+    /// Whether the recovery has a step for this virtual machine, which ends its other problems too.
+    pub(crate) fn lists(&self, vm: i32) -> bool {
+        let lists = [
+            &self.unknown,
+            &self.moved,
+            &self.changed,
+            &self.missing,
+            &self.unverified,
+        ];
+        lists.iter().any(|ids| ids.contains(&vm))
+    }
+}
+
 impl StatusBoard {
     pub fn set_guests(&self, guests: GuestsView) {
         self.lock().guests = guests;

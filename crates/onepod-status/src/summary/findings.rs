@@ -4,6 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use onepod_os::format::{count, list, span};
 
 use self::Severity::{Critical, Notice, Warning};
+use crate::ObjectKind;
 use crate::declared::DeclaredState;
 use crate::guests::GuestsView;
 use crate::inventory::Inventory;
@@ -90,12 +91,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
             .iter()
             .map(|quiesced| Critical.finding(&quiesced.message)),
     );
-    found.extend(
-        status
-            .recovery_warnings()
-            .into_iter()
-            .map(|text| Critical.finding(text)),
-    );
+    found.extend(interrupted(report));
     found.extend(unreadable(report));
     found.extend(guests(&report.guests, report.checks.progress.zombies.clone()));
     found.extend(replication(status));
@@ -221,11 +217,23 @@ fn unreadable(report: &StatusReport) -> Option<Finding> {
     )
 }
 
+fn interrupted(report: &StatusReport) -> Vec<Finding> {
+    let Some(mut view) = report.status.interrupted.clone() else {
+        return Vec::new();
+    };
+    view.operations
+        .retain(|operation| operation.object != ObjectKind::Vm || !report.guests.lists(operation.id));
+    view.warnings()
+        .into_iter()
+        .map(|text| Critical.finding(text))
+        .collect()
+}
+
 fn guests(view: &GuestsView, mut zombies: Vec<i32>) -> Vec<Finding> {
     let named = |severity: Severity, ids: &[i32], what: &str, step: &str| {
         severity.listed(ids, "VM", what, &format!("Run `{step}`"))
     };
-    zombies.retain(|id| !view.unknown.contains(id) && !view.moved.contains(id));
+    zombies.retain(|id| !view.lists(*id));
     let recover = "onepod recover";
     let found = [
         named(Critical, &view.unknown, "unknown to the database", recover),

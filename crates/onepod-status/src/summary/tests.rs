@@ -232,6 +232,16 @@ fn a_guest_is_named_once_as_a_zombie_or_after_a_restore() {
         &restored,
         "1 VM unknown to the database: ID 4. Run `onepod recover`",
     );
+    let caught = summary_after(|report| {
+        report.checks.progress.zombies = vec![4];
+        report.checks.progress.overdue = vec![4];
+        report.status.interrupted = Some(crate::InterruptedView {
+            since: Timestamp::UNIX_EPOCH,
+            operations: vec![crate::OperationView::new(crate::ObjectKind::Vm, 4, "MIGRATE")],
+        });
+        report.guests.changed = vec![4];
+    });
+    assert_only_finding(&caught, "1 VM with other disks or interfaces");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use onepod_os::format::list;
 use super::Finding;
 use super::Severity::{Critical, Notice, Warning};
 use crate::ObjectKind;
-use crate::checks::{FilesView, ProgressView, TrendsView};
+use crate::checks::{ProgressView, TrendsView};
 use crate::inventory::{Inventory, ServiceLogin};
 use crate::report::StatusReport;
 
@@ -19,7 +19,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     let checks = &report.checks;
     let mut found = Vec::from(trends(&checks.trends));
     if report.status.is_oned_ready() {
-        found.extend(files(&checks.files, now));
+        found.extend(files(report, now));
         found.extend(progress(report));
     }
     if let Some(inventory) = inventory {
@@ -55,11 +55,13 @@ fn login(login: Option<ServiceLogin>) -> Option<Finding> {
     Some(Critical.finding(format!("Logins to Sunstone, OneFlow and OneGate fail: {cause}.")))
 }
 
-fn files(files: &FilesView, now: Timestamp) -> [Option<Finding>; 4] {
+fn files(report: &StatusReport, now: Timestamp) -> [Option<Finding>; 4] {
+    let files = &report.checks.files;
     let missing = |object: ObjectKind, what| {
         let of_kind = files.missing.iter().filter(|file| file.object == object);
         let mut ids: Vec<i32> = of_kind.map(|file| file.id).collect();
         ids.dedup();
+        ids.retain(|id| object != ObjectKind::Vm || !report.guests.lists(*id));
         Critical.listed(
             &ids,
             object.name(),
@@ -90,7 +92,7 @@ fn progress(report: &StatusReport) -> [Option<Finding>; 5] {
         };
         ids.iter()
             .copied()
-            .filter(|id| !is_interrupted(id))
+            .filter(|id| !is_interrupted(id) && !report.guests.lists(*id))
             .collect::<Vec<_>>()
     };
     [
