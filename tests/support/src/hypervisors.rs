@@ -1,5 +1,6 @@
 //! Hosts with systemd, sshd and libvirt, which `tests/e2e/scripts/hypervisors` runs beside a cluster's node or a test bed.
 
+use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -33,6 +34,13 @@ const CONFIG: &str = "oned: {SCHED_MAX_WND_LENGTH: 1, MANAGER_TIMER: 1, DATASTOR
 
 /// A disk whose boot sector halts.
 const WRITE_DISK: &str = r"printf '\372\364%508s\125\252' '' >/tmp/raw; truncate --size=2M /tmp/raw; qemu-img convert -O qcow2 /tmp/raw /var/tmp/disk";
+
+/// 9869 is oneadmin, whom a host knows only after it has joined.
+const SHARE_DATASTORE: &str = "set -e
+# libvirt does not know that the folder is shared.
+echo MIGRATE_OPTIONS=--unsafe >>/etc/environment
+install -d -o 9869 -g 9869 /srv/shared/$2 /var/lib/one /var/lib/one/datastores
+mount --mkdir --bind /srv/shared/$2 /var/lib/one/datastores/$1";
 
 /// Hosts that have not joined yet. They are removed when this is dropped.
 #[derive(Debug)]
@@ -152,6 +160,19 @@ impl Hosts {
     /// Runs a script on all hosts.
     pub fn run(&self, script: &str) -> Result<()> {
         self.all().try_for_each(|host| host.run(script).map(drop))
+    }
+
+    /// Starts Ceph on the second host, without authentication and with the pool `one`.
+    pub fn start_ceph(&self) -> Result<()> {
+        let (server, script) = (&self.second, include_str!("../../e2e/scripts/ceph"));
+        server.run(&format!("set -- {}\n{{\n{script}\n}} </dev/null", server.address))?;
+        let configuration = server.run("cat /etc/ceph/ceph.conf")?;
+        self.run(&format!("echo '{configuration}' >/etc/ceph/ceph.conf"))
+    }
+
+    /// Mounts a folder that all hosts share as a datastore, which stands in for NFS.
+    pub fn share_datastore(&self, id: impl Display, folder: &str) -> Result<()> {
+        self.run(&format!("set -- {id} {folder}\n{SHARE_DATASTORE}"))
     }
 
     /// All of them, from kvm-1 on.

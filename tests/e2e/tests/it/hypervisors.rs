@@ -1,6 +1,5 @@
 //! Scenarios with hypervisors: two hosts with systemd, sshd and libvirt, which `scripts/hypervisors` runs beside the cluster's node.
 
-mod ceph;
 mod cloud;
 mod console;
 mod disks;

@@ -6,15 +6,15 @@ use serde_json::json;
 use support::opennebula::Value::{Int, Text};
 use support::opennebula::new_user;
 
+use super::Hosts;
 use super::cloud::{TENANTS, TIMEOUT};
-use super::{Hosts, ceph};
 use crate::cluster::until;
 use crate::expect::expect_words;
 use crate::release::Release;
 
 /// Ceph runs on the second host, and has no datastore yet.
 pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result<()> {
-    ceph::start(hosts)?;
+    hosts.start_ceph()?;
     release.cluster.create::<PersistentVolumeClaim>(json!({
         "metadata": {"name": "backups"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},

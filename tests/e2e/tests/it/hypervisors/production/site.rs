@@ -13,7 +13,7 @@ use super::guests::poll;
 use crate::backup::{self, Storage};
 use crate::cluster::{READY_TIMEOUT, until};
 use crate::external_database::{self, SERVER};
-use crate::hypervisors::{Host, Hosts, address, ceph, disks, node, shared_folder};
+use crate::hypervisors::{Host, Hosts, address, disks, node, shared_folder};
 use crate::nodes::create_volume;
 use crate::nodes::failure::Nodes;
 use crate::release::{FRONT_END, Release};
@@ -103,7 +103,7 @@ impl<'a> Site<'a> {
             shared.join("guest.qcow2"),
             self.shell.directory.path().join("guest.qcow2"),
         )?;
-        ceph::start(&self.hosts)
+        self.hosts.start_ceph()
     }
 
     /// The example with the test's addresses, drivers and sizes.
