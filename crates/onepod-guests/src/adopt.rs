@@ -10,7 +10,7 @@ use std::fs::File;
 use jiff::Timestamp;
 use onepod_database::ids::VMS;
 use onepod_database::rows::LIVE_VMS;
-use onepod_os::error::{BoxError, Explain as _, fail};
+use onepod_os::error::{BoxError, fail};
 
 use crate::compare::judge::{has_booted_since, is_in_place};
 use crate::difference::{Difference, DifferenceKind};
@@ -26,10 +26,12 @@ mod attached_disks;
 mod definition;
 mod images;
 mod interfaces;
+mod lost_folder;
 mod networks;
 mod persistent_copies;
 mod rows;
 mod snapshots;
+mod unknown_images;
 mod values;
 
 use definition::Definition;
@@ -40,11 +42,12 @@ pub struct Adoption<'a> {
     front_end: FrontEnd<'a>,
     record: Record,
     guests: BTreeMap<i32, (Guest, Definition)>,
+    refusals: BTreeMap<i32, String>,
     _lock: File,
 }
 
 impl<'a> Adoption<'a> {
-    /// Examines the guests again, and fails unless all can be adopted. oned may run.
+    /// Examines the guests again, and leaves out those that cannot be adopted. oned may run.
     pub async fn prepare(ids: &[i32], front_end: FrontEnd<'a>) -> Result<Self, BoxError> {
         let lock = Record::lock(front_end.paths).await?;
         let mut record = Record::load(front_end).await?.unwrap_or_default();
@@ -56,7 +59,9 @@ impl<'a> Adoption<'a> {
             if record.dismissed.remove(id) {
                 record.unconfirmed.extend(live.get(id));
             } else if !live.contains(id) {
-                record.difference(*id)?;
+                if !record.removed.contains(id) {
+                    record.difference(*id)?;
+                }
             } else if !record.unconfirmed.contains(id) {
                 // oned itself corrects some states, so a guest can be confirmed between the list and this command.
                 continue;
@@ -64,6 +69,7 @@ impl<'a> Adoption<'a> {
             wanted.push(*id);
         }
         let mut guests = BTreeMap::new();
+        let mut refusals = BTreeMap::new();
         if !wanted.is_empty() {
             let findings = examine::repeat(&mut record, &wanted, front_end).await?;
             let mut replaced = traces::replaced_vms(front_end.paths);
@@ -75,20 +81,27 @@ impl<'a> Adoption<'a> {
                     Err(_) if record.unconfirmed.contains(&id) => {
                         fail("its disks have not been compared. `onepod recover` says why")
                     }
+                    Err(_) if !live.contains(&id) => fail("no host and no datastore has its folder"),
                     Err(_) => continue,
                 };
-                guests.insert(
-                    id,
-                    planned.explain(|error| format!("cannot adopt VM {id}: {error}. Nothing was adopted"))?,
-                );
+                match planned {
+                    Ok(planned) => _ = guests.insert(id, planned),
+                    Err(error) => _ = refusals.insert(id, error.to_string()),
+                }
             }
         }
         Ok(Self {
             front_end,
             record,
             guests,
+            refusals,
             _lock: lock,
         })
+    }
+
+    /// The guests that are left out, each with the reason and its next step.
+    pub fn refusals(&self) -> &BTreeMap<i32, String> {
+        &self.refusals
     }
 
     /// The guests that still differ, each with what its owner must know about its new definition.
@@ -103,9 +116,13 @@ impl<'a> Adoption<'a> {
     pub async fn write(&mut self) -> Result<(), BoxError> {
         for (id, (guest, definition)) in &self.guests {
             let text =
-                persistent_copies::with_new_images(&definition.text, &definition.diverged, self.front_end)
+                persistent_copies::with_new_images(&definition.text, &definition.new_images, self.front_end)
                     .await?;
-            let statements = rows::statements(guest, &text, self.front_end).await?;
+            let statements = rows::statements(guest, &text, &definition.new_images, self.front_end).await?;
+            if self.record.sightings_of(*id).is_empty() {
+                lost_folder::create(guest, &text, self.front_end)?;
+                self.record.add_sighting(guest.clone());
+            }
             self.record.adopted.insert(*id, Timestamp::now().as_second());
             self.record.adopting.insert(*id);
             self.record.superseded.remove(id);
@@ -138,8 +155,12 @@ async fn plan(
 ) -> Result<(Guest, Definition), BoxError> {
     let id = difference.guest.id;
     let step = Step::of(difference, record);
-    let (Step::Adopt, Some(mut guest)) = (&step, record.sightings_of(id).first().cloned()) else {
-        return fail(format!("another step must come first. {}", step.describe(id)));
+    let mut guest = match (&step, record.sightings_of(id).first()) {
+        (Step::Adopt | Step::AdoptIfOwn, Some(seen)) => seen.clone(),
+        (Step::Adopt, None) if difference.has_lost_folder() => {
+            lost_folder::sighting(&difference.guest, record, front_end).await?
+        }
+        _ => return fail(format!("another step must come first. {}", step.describe(id))),
     };
     let documents = findings
         .documents
@@ -156,25 +177,29 @@ async fn plan(
     if let Some(vm) = own.as_deref().map(Vm::parse).transpose()?
         && is_in_place(&guest, &vm)
         && !has_booted_since(&guest, &vm)
+        && !difference.has_lost_folder()
     {
         guest.place = vm.guest.place;
     }
-    let latest = latest(&guest, [on_host.cloned(), own.clone(), replaced])?;
-    let definition = definition::of(&guest, &latest, own.as_deref(), record, front_end).await?;
+    let latest = latest(&guest, [on_host.cloned(), own.clone(), replaced])
+        .or_else(|| own.clone().filter(|_| difference.has_lost_folder()))
+        .ok_or("its vm.xml cannot be read. Stop the guest, and import its disks as images")?;
+    let mut definition = definition::of(&guest, &latest, own.as_deref(), record, front_end).await?;
+    if difference.has_lost_folder() {
+        definition.notes.insert(0, lost_folder::NOTE.to_owned());
+    }
     images::expect_exclusive(&Vm::parse(&definition.text)?, &record.unconfirmed, front_end).await?;
-    rows::statements(&guest, &definition.text, front_end).await?;
+    rows::statements(&guest, &definition.text, &[], front_end).await?;
     Ok((guest, definition))
 }
 
 /// The document of the latest deployment, and of several such the last.
-fn latest(guest: &Guest, documents: [Option<String>; 3]) -> Result<String, BoxError> {
+fn latest(guest: &Guest, documents: [Option<String>; 3]) -> Option<String> {
     let dated = documents.into_iter().flatten().filter_map(|document| {
         let described = Vm::parse(&document).ok()?.guest;
         let is_same = guest.created.is_none() || guest.created == described.created;
         Some((described.deployed.filter(|_| is_same)?, document))
     });
-    let (_, document) = dated
-        .max_by_key(|(deployed, _)| *deployed)
-        .ok_or("its vm.xml cannot be read. Stop the guest, and import its disks as images")?;
-    Ok(document)
+    let (_, document) = dated.max_by_key(|(deployed, _)| *deployed)?;
+    Some(document)
 }

@@ -37,7 +37,7 @@ impl fmt::Display for Change<'_> {
             Self::Resized { id, mebibytes } => write!(f, "disk {id} has {mebibytes} MiB"),
             Self::Snapshots(id, _) => write!(f, "disk {id} has other snapshots"),
             Self::SystemSnapshots(_) => f.write_str("it has other system snapshots"),
-            Self::BackedUp(id) => write!(f, "disk {id} has another base for incremental backups"),
+            Self::BackedUp(id) => write!(f, "disk {id} has an incremental backup that the database lacks"),
         }
     }
 }
@@ -54,7 +54,8 @@ pub(crate) fn are_known(vm: &Vm, seen: &Guest, pools: &BTreeSet<String>) -> bool
         }),
         Store::Context | Store::Other => true,
     };
-    seen.is_observed() && vm.disks.iter().all(is_known)
+    let is_unreadable = seen.folder.as_ref().is_some_and(|folder| folder.is_unreadable);
+    seen.is_observed() && !is_unreadable && vm.disks.iter().all(is_known)
 }
 
 pub(crate) fn changes<'a>(vm: &Vm, seen: &'a Guest, record: &'a Record) -> Vec<Change<'a>> {

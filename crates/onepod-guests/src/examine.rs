@@ -1,19 +1,21 @@
 //! One examination: asks the places that matter, compares, and protects.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use one_objects::vm::State;
 use onepod_database::counters;
 use onepod_database::ids::{Evidence, VMS};
 use onepod_database::rows::LIVE_VMS;
+use onepod_hosts::shell::Shell;
 use onepod_os::error::BoxError;
 use onepod_os::format;
 
 use crate::compare::{self, Known};
 use crate::front_end::{Host, among};
 use crate::guest::{Guest, Whereabouts};
+use crate::images::PersistentImages;
 use crate::record::Record;
 use crate::scan::{Answers, Listings, Question, Timeouts};
 use crate::storage::volumes;
@@ -150,6 +152,24 @@ pub(crate) async fn repeat(
     wanted: &[i32],
     front_end: FrontEnd<'_>,
 ) -> Result<Findings, BoxError> {
+    let unconfirmed = record.unconfirmed.clone();
+    let first = repeat_once(record, wanted, front_end).await?;
+    if record.unconfirmed.is_subset(&unconfirmed) {
+        return Ok(first);
+    }
+    // A new host has cast doubt on confirmed guests, which were not read.
+    let second = repeat_once(record, wanted, front_end).await?;
+    Ok(Findings {
+        evidence: first.evidence,
+        ..second
+    })
+}
+
+async fn repeat_once(
+    record: &mut Record,
+    wanted: &[i32],
+    front_end: FrontEnd<'_>,
+) -> Result<Findings, BoxError> {
     let mut places: BTreeSet<Whereabouts> = front_end
         .vms(&record.unconfirmed)
         .await?
@@ -158,7 +178,7 @@ pub(crate) async fn repeat(
         .collect();
     // No sighting of a dismissed guest was kept.
     let asks_all = wanted.iter().any(|id| record.difference(*id).is_err());
-    if asks_all || !record.differences.is_empty() {
+    if asks_all || !record.differences.is_empty() || !record.unverified.is_empty() {
         places.insert(Whereabouts::FrontEnd);
     }
     for (name, host) in front_end.hosts().await? {
@@ -195,6 +215,7 @@ async fn ask(
         record.silent.clear();
         return Ok(Findings::default());
     }
+    let start = Instant::now();
     let skipped = &front_end.ids(VMS, LIVE_VMS).await? - &record.unconfirmed;
     // Listing a large pool takes long, and the volumes of a locked guest do not change.
     let is_pool_wanted = |pool: &str| !wanted.is_empty() || !record.pools.contains(pool);
@@ -216,13 +237,88 @@ async fn ask(
     images::raise_sizes(own_files.map_or(&[], |answer| &answer.images), &pools, front_end).await?;
     if let Some(answer) = own_files {
         record.written_images = images::written(&answer.images, front_end).await?;
+        let open = answer.images.iter().filter(|file| file.is_open);
+        record.open_images = open.filter_map(|file| file.id.try_into().ok()).collect();
     }
+    let strays = stray_guests(record, &answers, front_end).await?;
     let findings = note_answers(record, answers, &front_end.hosts().await?);
-    if !listings.is_empty() {
+    if !listings.is_empty() || !record.volumes.is_empty() {
         let vms = front_end.vms(&record.unconfirmed).await?;
         note_volumes(record, listings, &vms);
+        let time_left = timeouts.pools.saturating_sub(start.elapsed());
+        note_watchers(record, &vms, time_left, front_end).await?;
+    }
+    for guest in strays {
+        record.reopen(guest);
     }
     Ok(findings)
+}
+
+/// The confirmed guests that are on a host which answers for the first time, although the database has them elsewhere. Each comes
+/// twice: in the place that the database says, and on that host.
+async fn stray_guests(
+    record: &Record,
+    answers: &Answers,
+    front_end: FrontEnd<'_>,
+) -> Result<Vec<Guest>, BoxError> {
+    let mut strays = Vec::new();
+    for (place, answer) in answers {
+        let is_new = place.host().is_some_and(|host| !record.examined.contains(host));
+        let Some(answer) = answer.as_ref().ok().filter(|_| is_new) else {
+            continue;
+        };
+        let ids = &answer.skipped.iter().copied().collect() - &record.dismissed;
+        if ids.is_empty() {
+            continue;
+        }
+        for Vm { guest, .. } in front_end.vms(&ids).await?.into_values() {
+            if guest.place != *place {
+                strays.push(Guest {
+                    place: place.clone(),
+                    ..guest.clone()
+                });
+                strays.push(guest);
+            }
+        }
+    }
+    Ok(strays)
+}
+
+/// Asks Ceph about the volumes of the guests whose domain no host has reported, except for those whose host has never answered.
+async fn note_watchers(
+    record: &mut Record,
+    vms: &BTreeMap<i32, Vm>,
+    timeout: Duration,
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    let domains = record.sightings.iter().filter(|guest| guest.domain.is_some());
+    let running: BTreeSet<i32> = domains.map(|guest| guest.id).collect();
+    let sighted: BTreeSet<i32> = record.sightings.iter().map(|guest| guest.id).collect();
+    let mut names = BTreeSet::new();
+    for (id, volumes) in &record.volumes {
+        let host = vms.get(id).and_then(|vm| vm.guest.place.host());
+        let is_awaited = host.is_some_and(|host| !record.examined.contains(host)) && !sighted.contains(id);
+        let is_open = vms.contains_key(id) || sighted.contains(id);
+        if is_open && !running.contains(id) && !is_awaited {
+            names.extend(volumes.keys().map(String::as_str));
+        }
+    }
+    let answer = scan::watchers(&names, &Shell::new(front_end.tools, timeout), front_end).await?;
+    record.watched = answer.watched;
+    for pool in &record.pools {
+        match answer.errors.get(pool) {
+            Some(error) => {
+                let remark = format!("the watchers of its volumes cannot be listed: {error}");
+                record.remarks.insert(place_of_pool(pool), [remark].into());
+            }
+            None => _ = record.remarks.remove(&place_of_pool(pool)),
+        }
+    }
+    Ok(())
+}
+
+fn place_of_pool(pool: &str) -> String {
+    format!("Ceph's pool {pool}")
 }
 
 fn note_answers(record: &mut Record, answers: Answers, hosts: &BTreeMap<String, Host>) -> Findings {
@@ -263,7 +359,7 @@ fn note_answers(record: &mut Record, answers: Answers, hosts: &BTreeMap<String, 
 /// A volume belongs to the guest whose id is in its name, and to each guest that names it.
 fn note_volumes(record: &mut Record, listings: Listings, vms: &BTreeMap<i32, Vm>) {
     for (pool, listing) in listings {
-        let place = format!("Ceph's pool {pool}");
+        let place = place_of_pool(&pool);
         for own in record.volumes.values_mut() {
             own.retain(|name, _| volumes::pool(name) != pool);
         }
@@ -312,7 +408,17 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
     if has_repairs {
         unconfirmed.extend(front_end.vms(&unread).await?);
     }
+    let hosts = front_end.hosts().await?;
+    let shared = hosts.iter().filter(|(_, host)| host.is_shared);
+    record.shared_hosts = shared.map(|(name, _)| name.clone()).collect();
+    let images = if unconfirmed.is_empty() && record.sightings.is_empty() {
+        PersistentImages::default()
+    } else {
+        PersistentImages::read(front_end).await?
+    };
     let known = Known {
+        hosts,
+        images,
         unconfirmed,
         unreadable: &record.unreadable.of(VMS) & &record.unconfirmed,
         live: front_end.ids(VMS, &format!("{seen} AND {LIVE_VMS}")).await?,
@@ -320,7 +426,10 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
             .ids(VMS, &format!("{seen} AND NOT ({LIVE_VMS})"))
             .await?,
     };
-    compare::update(record, &known);
+    let confirmed_users = compare::update(record, &known);
+    for vm in front_end.vms(&confirmed_users).await?.into_values() {
+        record.reopen(vm.guest);
+    }
     let freed: BTreeSet<i32> = known
         .unconfirmed
         .into_keys()

@@ -29,12 +29,20 @@ pub struct FrontEnd<'a> {
     pub(crate) rows: Rows<'a>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Host {
     pub(crate) id: i32,
     pub(crate) cluster: i32,
     pub(crate) driver: String,
     pub(crate) is_offline: bool,
+    /// Whether it also has the guests of other installations.
+    pub(crate) is_shared: bool,
+}
+
+impl Host {
+    pub(crate) fn runs_containers(&self) -> bool {
+        self.driver == "lxc"
+    }
 }
 
 impl<'a> FrontEnd<'a> {
@@ -57,6 +65,7 @@ impl<'a> FrontEnd<'a> {
                 cluster: root.number("CLUSTER_ID")?,
                 driver: root.string("VM_MAD").to_owned(),
                 is_offline: root.number("STATE") == Some(host::State::Offline),
+                is_shared: root.string("TEMPLATE/SHARED_HOST").eq_ignore_ascii_case("YES"),
             };
             (host.driver != DUMMY_DRIVER).then(|| (root.string("NAME").to_owned(), host))
         };

@@ -99,6 +99,9 @@ pub(crate) struct Guest {
     /// The highest number of a disk in its folder. After a rollback, development build 6 compares it.
     pub(crate) last_disk: Option<u32>,
     pub(crate) persistent_images: BTreeSet<i32>,
+    /// Those of them that other guests may have too.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) shareable_images: BTreeSet<i32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) folder: Option<Folder>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -38,5 +38,5 @@ mod watch;
 pub use examine::begin;
 pub use front_end::FrontEnd;
 pub use record::is_recovery_open;
-pub use resolve::{dismiss, remove};
+pub use resolve::{dismiss, remove, remove_all_gone};
 pub use watch::watch;

@@ -26,17 +26,11 @@ use leases::Claims;
 
 /// Makes the database protect exactly the record's differences and unverified virtual machines, and stores the record.
 pub(crate) async fn apply(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    let differing = of_kinds(
-        &record.differences,
-        &[
-            DifferenceKind::Moved,
-            DifferenceKind::Changed,
-            DifferenceKind::Missing,
-        ],
-    );
-    let vms = differing
+    let vms = record
+        .differences
         .iter()
-        .map(|guest| guest.id)
+        .filter(|difference| difference.kind != DifferenceKind::Unknown)
+        .map(|difference| difference.guest.id)
         .chain(record.unverified.clone())
         .map(|id| (id, Level::Use))
         .collect();
@@ -71,23 +65,9 @@ async fn commit(statements: Vec<String>, record: &Record, front_end: FrontEnd<'_
     Ok(has_changes)
 }
 
-fn of_kinds<'a>(differences: &'a [Difference], kinds: &[DifferenceKind]) -> Vec<&'a Guest> {
-    differences
-        .iter()
-        .filter(|difference| kinds.contains(&difference.kind))
-        .map(|difference| &difference.guest)
-        .collect()
-}
-
 fn existing(differences: &[Difference]) -> Vec<&Guest> {
-    of_kinds(
-        differences,
-        &[
-            DifferenceKind::Unknown,
-            DifferenceKind::Moved,
-            DifferenceKind::Changed,
-        ],
-    )
+    let existing = differences.iter().filter(|difference| !difference.is_gone());
+    existing.map(|difference| &difference.guest).collect()
 }
 
 /// Returns whether it has changed an object.
@@ -176,9 +156,10 @@ async fn hold(
     let mut statements = Vec::from_iter(vlans::reserve(&vlans, front_end).await?);
     let claims = Claims {
         guests,
-        missing: of_kinds(differences, &[DifferenceKind::Missing])
+        missing: differences
             .iter()
-            .map(|guest| guest.id)
+            .filter(|difference| difference.is_gone())
+            .map(|difference| difference.guest.id)
             .collect(),
         live: front_end.ids(VMS, LIVE_VMS).await?,
     };

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::FrontEnd;
 use crate::difference::Difference;
-use crate::guest::Guest;
+use crate::guest::{Guest, Whereabouts};
 use crate::storage::folder::Stamps;
 use crate::storage::volumes::Volumes;
 use crate::unreadable::Unreadable;
@@ -50,11 +50,23 @@ pub(crate) struct Record {
     pub(crate) pools: BTreeSet<String>,
     /// What those pools have for each of these guests.
     pub(crate) volumes: BTreeMap<i32, Volumes>,
+    /// Whether Ceph has a watcher, for each of those volumes that no known domain explains and that Ceph has answered for.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) watched: BTreeMap<String, bool>,
+    /// The persistent images whose files a QEMU has open for writing.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) open_images: BTreeSet<i32>,
+    /// The hosts that also have the guests of other installations.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) shared_hosts: BTreeSet<String>,
     /// The persistent images whose files were written after their last detachment in the database.
     pub(crate) written_images: Stamps,
     /// The virtual machines to which the replaced database has given other devices.
     pub(crate) superseded: BTreeSet<i32>,
     pub(crate) dismissed: BTreeSet<i32>,
+    /// The virtual machines that were terminated because nothing of them was found. A new host or a late mount can still have them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) removed: BTreeSet<i32>,
     /// The guests whose adoption has begun and not ended.
     pub(crate) adopting: BTreeSet<i32>,
     /// The Unix time of each adoption.
@@ -167,6 +179,30 @@ impl Record {
     pub(crate) fn sightings_of(&self, id: i32) -> &[Guest] {
         let rest = &self.sightings[self.sightings.partition_point(|guest| guest.id < id)..];
         &rest[..rest.partition_point(|guest| guest.id == id)]
+    }
+
+    pub(crate) fn is_on_shared_host(&self, guest: &Guest) -> bool {
+        guest
+            .place
+            .host()
+            .is_some_and(|host| self.shared_hosts.contains(host))
+    }
+
+    /// Takes a confirmed virtual machine back into the recovery, and locks it until the next examination.
+    pub(crate) fn reopen(&mut self, guest: Guest) {
+        self.unconfirmed.insert(guest.id);
+        self.unverified.insert(guest.id);
+        // The volumes of a confirmed guest were not kept.
+        self.pools.clear();
+        // Without a sighting, it would count as gone until its place has answered.
+        if guest.place != Whereabouts::Nowhere {
+            self.add_sighting(guest.unobserved());
+        }
+    }
+
+    pub(crate) fn add_sighting(&mut self, guest: Guest) {
+        let index = self.sightings.partition_point(|other| other.id <= guest.id);
+        self.sightings.insert(index, guest);
     }
 
     pub(crate) fn volumes_of(&self, id: i32) -> &Volumes {

@@ -7,10 +7,11 @@ use onepod_os::format;
 use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
-use crate::difference::{Difference, DifferenceKind};
+use crate::difference::{Difference, DifferenceKind, Objection};
 use crate::guest::Whereabouts;
 use crate::record::Record;
 use crate::step::{self, Step};
+use crate::storage::volumes;
 use crate::{FrontEnd, orders};
 
 #[derive(Debug, Serialize)]
@@ -127,7 +128,6 @@ impl Report {
     /// The guests and hosts that need a step, the orders that wait, and then the remarks.
     pub fn lines(&self) -> Vec<String> {
         let mut lines: Vec<String> = self.guests.iter().flat_map(Entry::lines).collect();
-        lines.extend(self.common_adoption());
         if !self.unverified.is_empty() {
             lines.extend([
                 format!(
@@ -149,6 +149,7 @@ impl Report {
                 format!("  next step: Repair it as {} says.", step::REPAIR_PAGE),
             ]);
         }
+        lines.extend(self.lines_of_repair());
         if !self.lists_guests() {
             lines.push("No guest differs from the database".to_owned());
         }
@@ -161,27 +162,34 @@ impl Report {
         lines
     }
 
-    fn lists_guests(&self) -> bool {
+    /// The guests whose next step is an adoption.
+    pub fn adoptable(&self) -> Vec<i32> {
+        let entries = self.guests.iter().filter(|entry| entry.step == Step::Adopt);
+        entries.map(|entry| entry.id).collect()
+    }
+
+    /// Whether a guest or a host needs a step.
+    pub fn lists_guests(&self) -> bool {
         !self.guests.is_empty() || !self.unverified.is_empty() || !self.silent_hosts.is_empty()
     }
 
-    fn common_adoption(&self) -> Option<String> {
-        let ids: Vec<String> = self
-            .guests
-            .iter()
-            .filter(|entry| entry.step == Step::Adopt)
-            .map(|entry| entry.id.to_string())
-            .collect();
-        let needs_an_order = self
-            .guests
-            .iter()
-            .any(|entry| matches!(entry.step, Step::AdoptAfter(_)));
-        (ids.len() > 1 && !needs_an_order).then(|| {
-            format!(
-                "To adopt all with one restart of oned, run `onepod recover adopt {}`.",
-                ids.join(" ")
-            )
-        })
+    fn lines_of_repair(&self) -> Vec<String> {
+        let safe = self.guests.iter().filter(|entry| entry.step.is_safe());
+        let ids: BTreeSet<i32> = safe.map(|entry| entry.id).collect();
+        let mut lines = Vec::new();
+        if self.guests.iter().any(|entry| entry.step == Step::Remove) {
+            lines.push(
+                "First register the hosts that were added after the backup, and mount or copy all datastores: a guest that was not found can be there."
+                    .to_owned(),
+            );
+        }
+        if !ids.is_empty() {
+            lines.push(format!(
+                "To take the steps of VM {} at once, run `onepod recover repair`.",
+                step::list(&ids)
+            ));
+        }
+        lines
     }
 
     fn lines_of_orders(&self) -> Vec<String> {
@@ -209,67 +217,126 @@ impl Entry {
                 "VM {} {:?} of {:?} {}.",
                 self.id, self.name, self.owner, self.finding
             ),
-            format!("  disks:     {}", self.disks.join(", ")),
+            format!(
+                "  disks:     {}",
+                self.disks
+                    .iter()
+                    .map(|disk| disk_name(disk))
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            ),
             format!("  addresses: {}", self.addresses.join(", ")),
             format!("  next step: {}.", self.next_step),
         ]
     }
 }
 
+/// A file in a guest's folder is named from its datastore on, because each source spells the directory above that differently.
+fn disk_name(source: &str) -> String {
+    let parts: Vec<&str> = source.split('/').filter(|part| !part.is_empty()).collect();
+    match parts.iter().position(|part| part.starts_with("disk.")) {
+        Some(index) if let [.., datastore, vm, file] = parts[..=index] => {
+            format!("{datastore}/{vm}/{}", file.trim_end_matches(".snap"))
+        }
+        _ => source.replace("//", "/"),
+    }
+}
+
 fn entry(difference: &Difference, record: &Record) -> Entry {
     let (guest, step) = (&difference.guest, Step::of(difference, record));
+    let mut disks = guest.disks.clone();
+    if difference.has_lost_folder() {
+        let names = record.volumes_of(guest.id).keys();
+        disks.extend(
+            names
+                .filter(|name| volumes::own_disk(name, guest.id).is_some())
+                .cloned(),
+        );
+    }
     Entry {
         id: guest.id,
         kind: difference.kind,
         name: guest.name.clone(),
         owner: guest.owner.clone(),
         finding: finding(difference, record),
-        disks: guest.disks.iter().cloned().collect(),
+        disks: disks.into_iter().collect(),
         addresses: guest.nics.iter().map(ToString::to_string).collect(),
         next_step: step.describe(guest.id),
         step,
     }
 }
 
-fn finding(
-    Difference {
+fn finding(difference: &Difference, record: &Record) -> String {
+    let Difference {
         kind,
         guest,
         expected,
         reasons,
-    }: &Difference,
-    record: &Record,
-) -> String {
+        objections,
+    } = difference;
     let place = &guest.place;
-    let verb = match place.host() {
-        Some(host) if !record.examined.contains(host) => "was last on",
-        _ if guest.is_running => "runs on",
-        _ => "is stopped on",
+    let found = match place.host() {
+        Some(host) if !record.examined.contains(host) => format!("was last on {place}"),
+        _ if objections.iter().any(Objection::is_unseen_writer) => "has no domain on a known host".to_owned(),
+        _ if guest.is_running => format!("is running on {place}"),
+        Some(_) => format!("is powered off on {place}"),
+        None => format!("is undeployed, with its folder on {place}"),
     };
-    match kind {
-        _ if !reasons.is_empty() => format!(
-            "{verb} {place}, and differs from the database: {}. It is locked",
-            reasons.join(", ")
-        ),
+    let mut clauses = Vec::new();
+    let summary = match kind {
+        DifferenceKind::Missing if !record.silent.is_empty() => {
+            "may run on a host that has not been examined".to_owned()
+        }
+        DifferenceKind::Missing if *expected == Whereabouts::Nowhere => {
+            "has not been deployed, according to the database".to_owned()
+        }
+        DifferenceKind::Missing if objections.is_empty() => {
+            format!("was on {expected}, and neither its folder nor a volume of its own was found")
+        }
+        DifferenceKind::Missing => format!("was on {expected}, and its folder was not found"),
         DifferenceKind::Unknown if *place == Whereabouts::Nowhere => {
             "was deployed after the backup, and no examined host has it".to_owned()
         }
-        DifferenceKind::Unknown => format!("{verb} {place}, and the database does not know it"),
+        DifferenceKind::Unknown => format!("{found}, and the database does not know it"),
+        _ if !reasons.is_empty() => {
+            clauses.clone_from(reasons);
+            format!("{found}, and differs from the database")
+        }
         DifferenceKind::Moved if record.adopting.contains(&guest.id) => {
-            "is locked, because its adoption was interrupted".to_owned()
+            "has an adoption that was interrupted".to_owned()
         }
+        _ if !objections.is_empty() && (place == expected || !guest.is_running) => found,
         DifferenceKind::Moved if place == expected => {
-            format!("{verb} {place}, in another state or datastore than in the database. It is locked")
+            format!("{found}, in another state or datastore than in the database")
         }
-        DifferenceKind::Moved => {
-            format!("{verb} {place}, but the database has it on {expected}. It is locked")
+        DifferenceKind::Moved if *expected == Whereabouts::Nowhere => {
+            format!("{found}, but the database has not deployed it")
         }
-        DifferenceKind::Changed => {
-            format!("{verb} {place} with other devices than in the database. It is locked")
-        }
-        DifferenceKind::Missing if record.silent.is_empty() => {
-            format!("is gone from {expected}. It is locked")
-        }
-        DifferenceKind::Missing => "may run on a host that has not been examined. It is locked".to_owned(),
+        DifferenceKind::Moved => format!("{found}, but the database has it on {expected}"),
+        DifferenceKind::Changed => format!("{found} with other devices than in the database"),
+    };
+    clauses.extend(objections.iter().map(ToString::to_string));
+    let details = if clauses.is_empty() {
+        String::new()
+    } else {
+        format!(": {}", clauses.join(", "))
+    };
+    let lock = if *kind == DifferenceKind::Unknown {
+        ""
+    } else {
+        ". It is locked"
+    };
+    format!("{summary}{details}{lock}")
+}
+
+#[test]
+fn a_disk_has_one_name_whatever_reports_it() {
+    for source in [
+        "0/7/disk.1",
+        "/var/lib/one//datastores/0/7/disk.1",
+        "/srv/0/7/disk.1.snap/3",
+    ] {
+        assert_eq!(disk_name(source), "0/7/disk.1");
     }
+    assert_eq!(disk_name("one/one-3-7-0"), "one/one-3-7-0");
 }

@@ -2,6 +2,7 @@
 
 # Prints the running domains and the folders of guests, each as a line of JSON. It only reads, and starts no process for
 # a single guest. Its argument is DATASTORE_LOCATION, and scan.rs appends a `Request` after __END__.
+require 'fcntl'
 require 'json'
 
 # The header of a file that looks like qcow2 (QEMU, docs/interop/qcow2.rst). A guest can write any bytes to a raw disk,
@@ -47,6 +48,11 @@ end
 
 # A guest's disk.N, and the files of its snapshots.
 class Disk
+  # While QEMU may write to a file, it locks this byte (block/file-posix.c). A file server tells all its clients.
+  WRITERS_BYTE = 101
+  # struct flock of Linux on 64 bits: type, whence, start, length, pid.
+  FLOCK = 'ssx4qqix4'
+
   def initialize(path)
     @path = path
     @target = File.symlink?(path) ? File.absolute_path(File.readlink(path), File.dirname(path)) : path
@@ -57,10 +63,22 @@ class Disk
   def facts
     names = File.directory?(@directory) ? Dir.children(@directory) : []
     { id: @path[/\d+\z/].to_i, link: link, is_dangling: !File.exist?(@path), layer: layer(@path), stamp: stamp,
-      top: (File.basename(@target).to_i if @is_chain), snapshots: snapshots(names), aliases: aliases(names) }
+      top: (File.basename(@target).to_i if @is_chain), snapshots: snapshots(names), aliases: aliases(names),
+      is_open: open? }
   end
 
   private
+
+  # F_GETLK only asks, and takes no lock.
+  def open?
+    return false unless File.file?(@path) && File.readable?(@path)
+
+    lock = [Fcntl::F_WRLCK, IO::SEEK_SET, WRITERS_BYTE, 1, 0].pack(FLOCK)
+    File.open(@path, 'rb') { |file| file.fcntl(Fcntl::F_GETLK, lock) }
+    lock.unpack1(FLOCK) != Fcntl::F_UNLCK
+  rescue Errno::EINVAL, Errno::ENOSYS, Errno::EOPNOTSUPP
+    false
+  end
 
   def stamp
     return unless File.file?(@path)
@@ -133,7 +151,10 @@ def say_folder(datastore, id)
   document = File.read("#{path}/vm.xml", REQUEST['max_document_bytes'] + 1) if is_readable
   say(folder: { datastore: datastore, id: id, document: encode(document || ''), facts: facts })
 rescue SystemCallError => e
-  say(remark: text(e.message)) if File.directory?(path)
+  return unless File.directory?(path)
+
+  say(remark: text(e.message))
+  say(folder: { datastore: datastore, id: id, document: '', facts: { is_unreadable: true } })
 end
 
 def say_folders(datastore)
@@ -181,8 +202,10 @@ if REQUEST['only_datastore']
 else
   own, foreign = (REQUEST['has_domains'] ? domain_names : []).partition { |name| name.match?(/\Aone-\d{1,9}\z/) }
   foreign.each { |name| say(remark: "the domain \"#{text(name)}\" is not OpenNebula's") }
-  running = own.map { |name| name[/\d+/].to_i }.reject { |id| skipped?(id) }
+  skipped, running = own.map { |name| name[/\d+/].to_i }.partition { |id| skipped?(id) }
   datastores = ids_in(LOCATION).select { |id| File.directory?("#{LOCATION}/#{id}") } - REQUEST['image_datastores']
+  local = REQUEST['local_datastores'].flat_map { |datastore| ids_in("#{LOCATION}/#{datastore}") }
+  say(skipped: skipped | local.select { |id| skipped?(id) })
   datastores.each { |datastore| say_datastore(datastore, running) }
   running.each_slice(500) { |ids| say_domains(ids) }
 end

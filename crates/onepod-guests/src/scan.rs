@@ -21,7 +21,7 @@ mod ceph;
 
 pub(crate) use answer::Answer;
 use answer::{Directory, MAX_DOCUMENT_BYTES};
-pub(crate) use ceph::Listings;
+pub(crate) use ceph::{Listings, watchers};
 
 /// Enough for 100,000 folders of guests.
 const MAX_OUTPUT_BYTES: u64 = 2 << 30;

@@ -178,6 +178,11 @@ fn guest(vm: Node<'_>, disks: &[Disk]) -> Option<Guest> {
         disks: disks.iter().filter_map(location).collect(),
         targets: disks.iter().map(|disk| disk.target.clone()).collect(),
         persistent_images: disks.iter().filter_map(|disk| disk.persistent_image).collect(),
+        shareable_images: disks
+            .iter()
+            .filter(|disk| disk.is_shareable || disk.is_read_only)
+            .filter_map(|disk| disk.persistent_image)
+            .collect(),
         ..Guest::default()
     })
 }

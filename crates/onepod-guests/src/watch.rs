@@ -25,7 +25,7 @@ const INTERVAL: Duration = Duration::from_secs(30);
 /// For so many seconds after a restore, a host that is added is examined too: it may have been added before, after the backup.
 const MIN_RECOVERY_SECONDS: i64 = 7 * 86_400;
 
-/// Runs until the recovery has ended, and returns at once without a recovery. `settings` has the database's current password.
+/// Runs until the recovery has ended, and returns at once without a recovery and without orders on hold. `settings` has the database's current password.
 pub async fn watch(settings: impl Fn() -> Settings, paths: &Paths, tools: &Tools, board: &StatusBoard) {
     let mut examined = None;
     let mut last_error = None;
@@ -54,7 +54,11 @@ async fn step(
 ) -> Result<Option<Duration>, BoxError> {
     let FrontEnd { settings, paths, .. } = front_end;
     let _lock = Record::lock(paths).await?;
-    let Some(mut record) = Record::load(front_end).await? else {
+    let mut stored = Record::load(front_end).await?;
+    if stored.is_none() && examined.is_none() {
+        stored = record_of_held_orders(front_end).await?;
+    }
+    let Some(mut record) = stored else {
         publish(&Record::default(), front_end, board).await?;
         return Ok(None);
     };
@@ -91,6 +95,23 @@ async fn step(
             BEAT
         },
     ))
+}
+
+/// Development build 6 ends a recovery after a week, whatever waits. The new record ends with the last decision, and asks no host.
+async fn record_of_held_orders(front_end: FrontEnd<'_>) -> Result<Option<Record>, BoxError> {
+    let mut record = Record {
+        since: Timestamp::now().as_second() - MIN_RECOVERY_SECONDS,
+        ..Record::default()
+    };
+    if orders::waiting(&record, front_end).await?.is_empty() {
+        return Ok(None);
+    }
+    let hosts = front_end
+        .rows
+        .select(["oid", "name"], "host_pool", "TRUE")
+        .await?;
+    record.examined.extend(hosts.into_values());
+    Ok(Some(record))
 }
 
 fn is_oned_ready(board: &StatusBoard) -> bool {

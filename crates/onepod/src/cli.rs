@@ -202,6 +202,7 @@ Exit codes:
 Examples:
   onepod recover
   onepod recover --json
+  onepod recover repair
   onepod recover adopt 12 14
   kubectl opennebula recover")]
     Recover(recover::Args),

@@ -7,6 +7,8 @@ use one_objects::xml::{self, Document, Node, element};
 use one_objects::{datastore, image};
 use onepod_os::error::BoxError;
 
+use super::persistent_copies::NewImage;
+use super::unknown_images;
 use super::values::{self, Values};
 use crate::FrontEnd;
 use crate::disks::Change;
@@ -21,7 +23,9 @@ use crate::vm::disk::pool_or_default;
 pub(super) struct Attached {
     /// Their elements `DISK`.
     pub(super) xml: String,
-    /// The ids of the files whose image is not known.
+    /// The files whose image is not known, and which may have been persistent.
+    pub(super) new_images: Vec<NewImage>,
+    /// The ids of the other files without a known image.
     pub(super) volatile: Vec<u32>,
 }
 
@@ -76,7 +80,16 @@ pub(super) async fn describe(
             .map(|drive| drive.target.clone())
             .or_else(unused_target)
             .ok_or_else(by_hand)?;
-        let image = image(found, front_end).await?;
+        let mut image = image(found, front_end).await?;
+        let mut is_new_copy = false;
+        if let (None, Some(file), false) = (&image, found.file, is_read_only(found)) {
+            image = unknown_images::describe(file, front_end).await?;
+            is_new_copy = image.is_some() && file.link.is_none();
+            attached.new_images.extend(image.as_ref().map(|_| NewImage {
+                disk: id,
+                is_in_place: !is_new_copy,
+            }));
+        }
         let image = image.as_deref().map(Document::parse).transpose()?;
         let image = image.as_ref().map(Document::root);
         let datastore = image
@@ -91,8 +104,15 @@ pub(super) async fn describe(
         let mut values = of_datastore(datastore.root(), &inherited[0]);
         values.extend(of_disk(found, id, target, state.mebibytes));
         match image {
-            Some(image) => values.extend(of_image(image, found, &inherited[1])),
+            Some(image) => {
+                let is_clone = found.has_own_data() && !is_new_copy;
+                values.extend(of_image(image, found, is_clone, &inherited[1]));
+            }
             None => attached.volatile.extend(found.file.map(|_| id)),
+        }
+        if is_new_copy && !unknown_images::COPYING_DRIVERS.contains(&datastore.root().string("TM_MAD")) {
+            // The driver of a shared datastore expects a link, and would write nothing back.
+            values.insert("TM_MAD", unknown_images::COPYING_DRIVERS[0].to_owned());
         }
         attached.xml += &xml::vector("DISK", values);
     }
@@ -175,8 +195,8 @@ fn of_datastore<'a>(datastore: Node<'a>, inherited: &[String]) -> Values<'a> {
     values
 }
 
-fn of_image<'a>(image: Node<'a>, found: &Found<'_>, inherited: &[String]) -> Values<'a> {
-    let is_persistent = !found.has_own_data() && !is_read_only(found);
+fn of_image<'a>(image: Node<'a>, found: &Found<'_>, is_clone: bool, inherited: &[String]) -> Values<'a> {
+    let is_persistent = !is_clone && !is_read_only(found);
     let is_cdrom = image.number("TYPE") == Some(image::Type::Cdrom);
     let kind = match found.volume {
         Some(_) if is_cdrom => "RBD_CDROM",
@@ -196,7 +216,7 @@ fn of_image<'a>(image: Node<'a>, found: &Found<'_>, inherited: &[String]) -> Val
     ));
     values.extend([
         ("TYPE", kind.to_owned()),
-        ("CLONE", yes_or_no(found.has_own_data())),
+        ("CLONE", yes_or_no(is_clone)),
         ("SAVE", yes_or_no(is_persistent)),
         ("DISK_SNAPSHOT_TOTAL_SIZE", "0".to_owned()),
     ]);

@@ -3,6 +3,7 @@
 use one_objects::xml::{self, Document, Edits, Node};
 use onepod_os::error::{BoxError, fail};
 
+use super::persistent_copies::NewImage;
 use super::{attached_disks, interfaces, persistent_copies, snapshots, values};
 use crate::disks::{self, Change};
 use crate::guest::Guest;
@@ -41,8 +42,7 @@ pub(super) struct Definition {
     pub(super) text: String,
     /// What the owner must know about it.
     pub(super) notes: Vec<String>,
-    /// The persistent disks that get a new image.
-    pub(super) diverged: Vec<u32>,
+    pub(super) new_images: Vec<NewImage>,
 }
 
 /// `own` is the XML in the database.
@@ -59,22 +59,33 @@ pub(super) async fn of(
         return fail("its disks cannot be read. `onepod recover` ends with the reason");
     }
     let mut changes = disks::changes(&vm, guest, record);
-    let (mut notes, mut diverged) = (Vec::new(), Vec::new());
+    let mut notes = give_up_passed_images(&mut changes, &vm, guest, record);
+    let mut new_images = Vec::new();
     for change in &mut changes {
         let Change::OlderThanImage(id) = *change else {
             continue;
         };
-        if persistent_copies::is_in_image(id, &vm, guest, front_end).await? {
+        if !guest.is_running && persistent_copies::is_in_image(id, &vm, guest, front_end).await? {
             *change = Change::Detached(id);
             notes.push(format!("disk {id} is detached, and its image has all its data"));
         } else {
-            diverged.push(id);
+            new_images.push(NewImage {
+                disk: id,
+                is_in_place: false,
+            });
             notes.push(format!(
                 "disk {id} has a new persistent image, because its old one has other data"
             ));
         }
     }
     let attached = attached_disks::describe(&changes, &vm, guest, front_end).await?;
+    for new in &attached.new_images {
+        notes.push(format!(
+            "disk {} has a new persistent image, because nothing tells from which image it came",
+            new.disk
+        ));
+    }
+    new_images.extend(&attached.new_images);
     let text = xml::edit(&text, |vm, edits| {
         replace_disks(vm, &changes, &attached.xml, edits);
     })?;
@@ -84,15 +95,53 @@ pub(super) async fn of(
         for change in &changes {
             correct(vm, change, edits);
         }
+        for new in &new_images {
+            edits.remove(disk(vm, new.disk).and_then(|disk| disk.find("IMAGE_ID")));
+        }
     })?;
     let text = interfaces::correct(&text, guest, front_end).await?;
     let mut definition = Definition {
         text,
         notes,
-        diverged,
+        new_images,
     };
     definition.keep_backups_working(&attached.volatile)?;
     Ok(definition)
+}
+
+/// Takes the persistent images away that have passed to another guest. A disk that uses its image in place is detached, and a copy is
+/// left for the comparison with its image. Returns notes for the owner.
+fn give_up_passed_images(
+    changes: &mut Vec<Change<'_>>,
+    vm: &Vm,
+    guest: &Guest,
+    record: &Record,
+) -> Vec<String> {
+    let has_passed = |image: &i32| {
+        let difference = record.difference(guest.id);
+        difference.is_ok_and(|difference| difference.has_lost_image(*image))
+    };
+    let mut notes = Vec::new();
+    for disk in &vm.disks {
+        let Some(image) = disk.persistent_image.filter(has_passed) else {
+            continue;
+        };
+        if changes.contains(&Change::Detached(disk.id)) || changes.contains(&Change::OlderThanImage(disk.id))
+        {
+            continue;
+        }
+        let mut files = guest.folder.iter().flat_map(|folder| &folder.files);
+        if files.any(|file| file.id == disk.id && file.link.is_none()) {
+            changes.push(Change::OlderThanImage(disk.id));
+        } else {
+            changes.push(Change::Detached(disk.id));
+            notes.push(format!(
+                "disk {} is detached, because another guest has its image {image}",
+                disk.id
+            ));
+        }
+    }
+    notes
 }
 
 /// The images and jobs of later backups are lost, and a retention that waits must go on waiting.
@@ -141,23 +190,19 @@ fn correct(vm: Node<'_>, change: &Change<'_>, edits: &mut Edits) {
         Change::Snapshots(id, state) if let Some(disk) = disk(vm, *id) => {
             snapshots::set_of_disk(vm, disk, *id, state, edits);
         }
-        Change::OlderThanImage(id) if let Some(disk) = disk(vm, *id) => edits.remove(disk.find("IMAGE_ID")),
         Change::SystemSnapshots(ids) => snapshots::set_of_system(vm, ids, edits),
         _ => {}
     }
 }
 
 impl Definition {
-    /// `volatile` are the attached disks without a known image. Backups leave volatile disks out by default.
+    /// `volatile` are the attached files that cannot have had an image. Backups leave volatile disks out by default.
     fn keep_backups_working(&mut self, volatile: &[u32]) -> Result<(), BoxError> {
         let Vm {
             disks,
             system_snapshots,
             ..
         } = Vm::parse(&self.text)?;
-        self.notes.extend(volatile.iter().map(|id| {
-            format!("disk {id} is volatile, because no image of it is known: a termination or a detachment deletes its data")
-        }));
         self.text = xml::edit(&self.text, |vm, edits| {
             let Some(backups) = vm.find("BACKUPS") else { return };
             let mut values = backups.find("BACKUP_CONFIG").map(values::of).unwrap_or_default();

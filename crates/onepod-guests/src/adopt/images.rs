@@ -7,6 +7,7 @@ use one_objects::image::{DiskType, State, Type};
 use one_objects::xml::{self, Edits, Node, element};
 use onepod_os::error::{BoxError, fail};
 
+use super::persistent_copies::NewImage;
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::vm::Vm;
@@ -19,8 +20,24 @@ const FIXED: &str = "<RUNNING_VMS>0</RUNNING_VMS><CLONING_OPS>0</CLONING_OPS>\
     <BACKUP_INCREMENTS/><BACKUP_DISK_IDS/><PERMISSIONS><OWNER_U>1</OWNER_U><OWNER_M>1</OWNER_M><OWNER_A>0</OWNER_A>\
     <GROUP_U>0</GROUP_U><GROUP_M>0</GROUP_M><GROUP_A>0</GROUP_A><OTHER_U>0</OTHER_U><OTHER_M>0</OTHER_M><OTHER_A>0</OTHER_A></PERMISSIONS>";
 
-/// The images belong to oneadmin, because a disk does not tell whose its image was.
-pub(super) async fn statements(vm: Node<'_>, front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {
+/// Each with its id and its name.
+pub(super) struct Owner {
+    pub(super) user: (i32, String),
+    pub(super) group: (i32, String),
+}
+
+/// A lost image belongs to oneadmin, because a disk does not tell whose it was. One that is made from the guest's own file belongs to
+/// the guest's owner.
+pub(super) async fn statements(
+    vm: Node<'_>,
+    new_images: &[NewImage],
+    guests_owner: &Owner,
+    front_end: FrontEnd<'_>,
+) -> Result<Vec<String>, BoxError> {
+    let oneadmin = Owner {
+        user: (0, "oneadmin".to_owned()),
+        group: (0, "oneadmin".to_owned()),
+    };
     let mut images = BTreeSet::new();
     let datastores = front_end.ids("datastore_pool", "TRUE").await?;
     let mut statements = Vec::new();
@@ -44,9 +61,16 @@ pub(super) async fn statements(vm: Node<'_>, front_end: FrontEnd<'_>) -> Result<
             ));
         }
         let name = format!("recovered-{id}");
+        let is_guests_file = |new: &NewImage| !new.is_in_place && disk.number("DISK_ID") == Some(new.disk);
+        let owner = if new_images.iter().any(is_guests_file) {
+            guests_owner
+        } else {
+            &oneadmin
+        };
+        let (user, group) = (owner.user.0, owner.group.0);
         statements.push(format!(
-            "INSERT INTO image_pool (oid, name, body, uid, gid, owner_u, group_u, other_u) VALUES ({id}, '{name}', {}, 0, 0, 1, 0, 0)",
-            front_end.rows.literal(&xml::edit(&document(id, &name, disk), |image, edits| correct(image, disk, vm, edits))?)
+            "INSERT INTO image_pool (oid, name, body, uid, gid, owner_u, group_u, other_u) VALUES ({id}, '{name}', {}, {user}, {group}, 1, 0, 0)",
+            front_end.rows.literal(&xml::edit(&document(id, &name, owner, disk), |image, edits| correct(image, disk, vm, edits))?)
         ));
     }
     Ok(statements)
@@ -100,7 +124,7 @@ fn correct(image: Node<'_>, disk: Node<'_>, vm: Node<'_>, edits: &mut Edits) {
     }
 }
 
-fn document(id: i32, name: &str, disk: Node<'_>) -> String {
+fn document(id: i32, name: &str, owner: &Owner, disk: Node<'_>) -> String {
     let now = Timestamp::now().as_second();
     let image_type = if disk.string("TYPE").ends_with("CDROM") {
         Type::Cdrom
@@ -118,7 +142,10 @@ fn document(id: i32, name: &str, disk: Node<'_>) -> String {
         element("ID", &id),
         element("STATE", &State::Ready.number()),
         element("PREV_STATE", &State::Ready.number()),
-        "<UID>0</UID><GID>0</GID><UNAME>oneadmin</UNAME><GNAME>oneadmin</GNAME>".to_owned(),
+        element("UID", &owner.user.0),
+        element("GID", &owner.group.0),
+        element("UNAME", &owner.user.1),
+        element("GNAME", &owner.group.1),
         element("NAME", name),
         element("TYPE", &image_type.number()),
         element("DISK_TYPE", &disk_type.number()),

@@ -6,6 +6,7 @@ use one_objects::xml::{Document, Edits, Node, element};
 use onepod_database::ids::VMS;
 use onepod_os::error::BoxError;
 
+use super::persistent_copies::NewImage;
 use super::{images, networks};
 use crate::guest::{Guest, Whereabouts};
 use crate::vm::of_history;
@@ -15,6 +16,7 @@ use crate::{FrontEnd, history};
 pub(super) async fn statements(
     guest: &Guest,
     text: &str,
+    new_images: &[NewImage],
     front_end: FrontEnd<'_>,
 ) -> Result<Vec<String>, BoxError> {
     let document = Document::parse(text)?;
@@ -28,19 +30,18 @@ pub(super) async fn statements(
         let source = rights.find(name).map(Node::source);
         edits.replace(vm, name, source.unwrap_or_default().to_owned());
     }
-    let mut owners = Vec::new();
-    for (noun, id_element, name_element) in [("user", "UID", "UNAME"), ("group", "GID", "GNAME")] {
-        let (id, name) = owner(
-            noun,
-            rights.number(id_element),
-            rights.string(name_element),
-            front_end,
-        )
-        .await?;
-        edits.set(vm, id_element, &id);
-        edits.set(vm, name_element, &name);
-        owners.push(id.to_string());
-    }
+    let owner = images::Owner {
+        user: owner("user", rights.number("UID"), rights.string("UNAME"), front_end).await?,
+        group: owner("group", rights.number("GID"), rights.string("GNAME"), front_end).await?,
+    };
+    let images::Owner {
+        user: (user, user_name),
+        group: (group, group_name),
+    } = &owner;
+    edits.set(vm, "UID", user);
+    edits.set(vm, "UNAME", user_name);
+    edits.set(vm, "GID", group);
+    edits.set(vm, "GNAME", group_name);
     let (state, lcm_state, action) = match guest.place {
         _ if guest.is_running => (State::Active, LcmState::Running, Action::None),
         Whereabouts::Host(_) => (State::Poweroff, LcmState::LcmInit, Action::Poweroff),
@@ -70,7 +71,7 @@ pub(super) async fn statements(
         actions.unwrap_or("<SCHED_ACTIONS/>").to_owned(),
     );
     let mut statements = networks::join(guest.id, vm, &mut edits, front_end).await?;
-    statements.extend(images::statements(vm, front_end).await?);
+    statements.extend(images::statements(vm, new_images, &owner, front_end).await?);
 
     let now = Timestamp::now().as_second();
     let id = guest.id;
@@ -105,9 +106,8 @@ pub(super) async fn statements(
     statements.extend([
         format!(
             "REPLACE INTO vm_pool (oid, name, body, short_body, body_json, uid, gid, state, lcm_state, resched, owner_u, group_u, other_u) \
-             VALUES ({id}, {}, {body}, {body}, '{{}}', {}, {state}, {lcm_state}, 0, {})",
+             VALUES ({id}, {}, {body}, {body}, '{{}}', {user}, {group}, {state}, {lcm_state}, 0, {})",
             literal(rights.string("NAME")),
-            owners.join(", "),
             may_use.join(", "),
             body = literal(body),
         ),
@@ -141,11 +141,14 @@ async fn owner(
 
 /// The elements of a history record that say where the guest is.
 async fn placement(guest: &Guest, vm: Node<'_>, front_end: FrontEnd<'_>) -> Result<String, BoxError> {
-    let name = guest.place.host().unwrap_or(of_history(vm, "HOSTNAME"));
-    let host = front_end
-        .hosts()
-        .await?
-        .remove(name)
+    let hosts = front_end.hosts().await?;
+    let name = match guest.place.host().unwrap_or(of_history(vm, "HOSTNAME")) {
+        // Nothing tells where a guest without a folder was first deployed, and its next deployment does not use that host.
+        "" => hosts.keys().next().map_or("", String::as_str),
+        name => name,
+    };
+    let host = hosts
+        .get(name)
         .ok_or_else(|| format!("its host {name:?} is not registered. Add that host"))?;
     let id = guest.datastore.ok_or("it has no folder")?;
     let datastore = front_end.body("datastore_pool", id).await?;

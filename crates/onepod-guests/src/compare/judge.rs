@@ -73,10 +73,8 @@ fn other_state(seen: &Guest, vm: &Vm) -> Option<&'static str> {
     match vm.operation {
         Some(Operation::Prolog) if !seen.has_booted() => None,
         Some(_) => Some("the backup has caught it in an operation"),
-        None if (seen.is_running && !vm.guest.is_running) || has_lost_memory => {
-            Some("it was started after the backup")
-        }
-        None => None,
+        None if seen.is_running && !vm.guest.is_running => Some("it was started after the backup"),
+        None => has_lost_memory.then_some("its saved memory is gone"),
     }
 }
 

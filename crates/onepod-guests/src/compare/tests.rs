@@ -179,6 +179,7 @@ fn a_change_that_build_6_has_found_stays_until_its_host_answers_again() {
         guest: guest('A'),
         expected: guest('A').place,
         reasons: Vec::new(),
+        objections: Vec::new(),
     });
     update(
         &mut record,
@@ -210,6 +211,32 @@ fn a_guest_is_locked_until_its_disks_are_compared() {
     ] {
         let record = compare(active(3, disk), seen, silent);
         assert_eq!((kind(&record), record.unverified), (None, [0].into()));
+    }
+}
+
+#[test]
+fn a_guest_whose_storage_cannot_be_listed_is_not_removed_unseen() {
+    for (driver, expected) in [("local", Step::Remove), ("lvm", Step::RemoveIfGone)] {
+        let disk = format!("<DISK><DISK_ID>0</DISK_ID><TM_MAD>{driver}</TM_MAD></DISK>");
+        let record = compare(active(3, &disk), Vec::new(), "");
+        assert_eq!(Step::of(&record.differences[0], &record), expected, "{driver}");
+    }
+}
+
+#[test]
+fn the_folder_of_a_removed_guest_is_no_leftover() {
+    for (removed, expected) in [(vec![], None), (vec![0], Some(DifferenceKind::Unknown))] {
+        let mut record = Record {
+            sightings: vec![guest('b')],
+            removed: removed.into_iter().collect(),
+            ..Record::default()
+        };
+        let known = Known {
+            terminated: [0].into(),
+            ..Known::default()
+        };
+        update(&mut record, &known);
+        assert_eq!(kind(&record), expected);
     }
 }
 

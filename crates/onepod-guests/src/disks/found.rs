@@ -16,7 +16,7 @@ pub(crate) struct Found<'a> {
     pub(crate) volume: Option<(&'a String, &'a DiskState)>,
 }
 
-pub(super) fn all<'a>(seen: &'a Guest, volumes: &'a Volumes) -> Vec<Found<'a>> {
+pub(crate) fn all<'a>(seen: &'a Guest, volumes: &'a Volumes) -> Vec<Found<'a>> {
     let files = seen.folder.as_ref().map_or(&[][..], |folder| &folder.files);
     let Some(domain) = &seen.domain else {
         let files = files.iter().map(|file| Found {
@@ -109,7 +109,7 @@ impl fmt::Display for Found<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.id(), self.drive) {
             (Some(id), _) => write!(f, "disk {id}"),
-            (None, drive) => write!(f, "disk {}", drive.map_or("", |drive| &drive.target)),
+            (None, drive) => write!(f, "the image {}", drive.map_or("", |drive| &drive.source)),
         }
     }
 }

@@ -44,7 +44,7 @@ fn each_change_of_a_volume_is_named() {
         ),
         (
             "one-3-7-0 - 64, one-3-7-0 0 64, one-3-7-0 one_backup_3 64",
-            "disk 0 has another base for incremental backups",
+            "disk 0 has an incremental backup that the database lacks",
         ),
         (
             "one-3-7-0 - 64, one-3-7-0 0 64, one-sys-7-2 - 1",

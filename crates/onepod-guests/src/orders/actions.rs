@@ -125,11 +125,16 @@ impl Action {
             }
             Some(time) => format!("at {}", date(time)),
         };
-        format!(
-            "{} of VM {}{vm}, {when}",
-            format!("{} {}", self.name, self.arguments).trim_end(),
-            self.vm
-        )
+        let arguments = self.arguments.trim();
+        let object = match (self.name.as_str(), arguments.split_once(',')) {
+            _ if arguments.is_empty() => String::new(),
+            ("disk-snapshot-revert" | "disk-snapshot-delete", Some((disk, snapshot))) => {
+                format!(" (disk {}, snapshot {})", disk.trim(), snapshot.trim())
+            }
+            ("snapshot-revert" | "snapshot-delete", None) => format!(" (snapshot {arguments})"),
+            _ => format!(" {arguments}"),
+        };
+        format!("{}{object} of VM {}{vm}, {when}", self.name, self.vm)
     }
 }
 

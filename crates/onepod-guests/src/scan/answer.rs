@@ -13,6 +13,7 @@ use crate::guest::{Guest, Whereabouts};
 use crate::storage::folder::{DiskFile, Folder, image_name};
 use crate::text::bounded;
 use crate::vm::Vm;
+use crate::vm::disk::{Disk, Store};
 
 pub(super) const MAX_DOCUMENT_BYTES: usize = 1 << 20;
 
@@ -44,6 +45,7 @@ enum Line<'a> {
     Directory(Directory),
     Image(DiskFile),
     Id(i32),
+    Skipped(Vec<i32>),
     Remark(String),
     End,
 }
@@ -60,6 +62,7 @@ pub(super) struct Directory {
 struct Boot {
     place: Whereabouts,
     macs: Vec<u64>,
+    persistent_disks: Vec<Disk>,
 }
 
 /// What one place has.
@@ -68,6 +71,8 @@ pub(crate) struct Answer {
     place: Whereabouts,
     wanted: Vec<i32>,
     pub(crate) guests: Vec<Guest>,
+    /// The guests that have a domain or a local folder here, and that were not to be read.
+    pub(crate) skipped: Vec<i32>,
     pub(crate) highest_ids: Counters,
     pub(crate) remarks: Vec<String>,
     /// The `vm.xml` of the wanted guests, by their datastores and ids.
@@ -109,6 +114,7 @@ impl Answer {
             Ok(Line::Directory(directory)) => self.directories.push(directory),
             Ok(Line::Image(file)) => self.images.push(file),
             Ok(Line::Id(id)) => self.include(VMS, id),
+            Ok(Line::Skipped(ids)) => self.skipped = ids,
             Ok(Line::Remark(remark)) => self.remark(&remark),
             Ok(Line::End) => return true,
             Err(error) => self.remark(&format!("a line of the answer cannot be read: {error}")),
@@ -128,7 +134,7 @@ impl Answer {
         let Some(last) = viewers.len().checked_sub(1) else {
             return;
         };
-        for guest in self
+        for mut guest in self
             .guests
             .into_iter()
             .filter(|guest| !running.contains(&key(guest)))
@@ -138,6 +144,9 @@ impl Answer {
                 .binary_search_by(|viewer| viewer.place.cmp(&boot.place))
                 .unwrap_or(last);
             let viewer = &mut *viewers[index];
+            if let Some(folder) = guest.folder.as_mut().filter(|_| viewer.place != boot.place) {
+                folder.booted_on = boot.place.host().map(str::to_owned);
+            }
             viewer.documents.extend(self.documents.remove_entry(&key(&guest)));
             viewer.guests.push(Guest {
                 place: viewer.place.clone(),
@@ -163,7 +172,7 @@ impl Answer {
     fn add_folder(&mut self, datastore: i32, id: i32, document: &str, mut folder: Folder) {
         self.include("datastore_pool", datastore);
         self.include(VMS, id);
-        if folder.files.is_empty() && document.is_empty() {
+        if folder.files.is_empty() && document.is_empty() && !folder.is_unreadable {
             return;
         }
         let mut guest = self.read_vm(datastore, id, document).unwrap_or_else(|error| {
@@ -197,7 +206,12 @@ impl Answer {
         let text = decode(encoded)?;
         let document = Document::parse(&text)?;
         let root = document.root();
-        let Vm { guest, macs, .. } = Vm::read(root)?;
+        let Vm {
+            guest,
+            macs,
+            mut disks,
+            ..
+        } = Vm::read(root)?;
         if guest.id != id {
             return fail(format!("it is that of VM {}", guest.id));
         }
@@ -209,11 +223,14 @@ impl Answer {
         if self.wanted.contains(&id) {
             self.documents.insert((datastore, id), text.clone());
         }
+        disks.retain(|disk| disk.persistent_image.is_some());
+        disks.shrink_to_fit();
         self.boots.insert(
             id,
             Boot {
                 place: guest.place.clone(),
                 macs,
+                persistent_disks: disks,
             },
         );
         Ok(guest)
@@ -272,7 +289,13 @@ fn add_folder_to_domain(guest: &mut Guest, mut stopped: Guest, boot: &Boot) {
     guest.datastore = stopped.datastore;
     guest.last_disk = stopped.last_disk;
     guest.deployed = stopped.deployed;
-    guest.persistent_images = stopped.persistent_images;
+    let is_attached = |disk: &&Disk| match &disk.store {
+        Store::Volume(name) => guest.disks.contains(name),
+        _ => guest.targets.contains(&disk.target),
+    };
+    let attached = boot.persistent_disks.iter().filter(is_attached);
+    guest.persistent_images = attached.filter_map(|disk| disk.persistent_image).collect();
+    guest.shareable_images = stopped.shareable_images;
     guest.folder = stopped.folder;
 }
 

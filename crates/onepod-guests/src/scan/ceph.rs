@@ -1,4 +1,4 @@
-//! Lists the pools of Ceph, each on one host that the drivers use for it.
+//! Lists the pools of Ceph and the watchers of volumes, each on one host that the drivers use for that pool.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,20 +6,31 @@ use futures_util::future::join_all;
 use one_objects::xml::Node;
 use onepod_hosts::shell::Shell;
 use onepod_os::error::{BoxError, fail};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use crate::FrontEnd;
 use crate::storage::volumes::{self, Row, Volumes};
 use crate::vm::disk::pool_or_default;
 
 /// Without the timeouts, `rbd` waits for ever for a cluster that is down.
-const LIST: [&str; 7] = [
-    "rbd",
-    "ls",
-    "--long",
+const COMMON_OPTIONS: [&str; 4] = [
     "--format=json",
     "--client-mount-timeout=15",
     "--rados-mon-op-timeout=15",
     "--rados-osd-op-timeout=15",
+];
+
+/// Runs the command that follows for each line of the input, and prints that line with the command's output.
+const FOR_EACH_VOLUME: [&str; 8] = [
+    "xargs",
+    r"--delimiter=\n",
+    "--max-args=1",
+    "--max-procs=8",
+    "sh",
+    "-c",
+    r#"for volume; do :; done; answer=$("$@") && printf 'onepod:%s\t%s\n' "$volume" "$answer""#,
+    "sh",
 ];
 
 /// If this many hosts fail, Ceph is down, and each further one would only wait for its timeout.
@@ -39,6 +50,21 @@ struct Pool {
     options: Vec<String>,
 }
 
+/// The answer of `rbd status`. Each client that has a volume open for writing watches it, on whatever host.
+#[derive(Deserialize)]
+struct Status {
+    watchers: Vec<IgnoredAny>,
+}
+
+/// What `rbd status` has said.
+#[derive(Debug, Default)]
+pub(crate) struct Watchers {
+    /// Whether each volume has a watcher.
+    pub(crate) watched: BTreeMap<String, bool>,
+    /// By the pools' names.
+    pub(crate) errors: BTreeMap<String, String>,
+}
+
 /// By the pools' names.
 pub(crate) type Listings = BTreeMap<String, Result<Volumes, BoxError>>;
 
@@ -47,6 +73,44 @@ pub(super) async fn list(
     shell: &Shell<'_>,
     front_end: FrontEnd<'_>,
 ) -> Result<Listings, BoxError> {
+    let mut pools = pools(front_end).await?;
+    pools.retain(|pool, _| is_wanted(&pool.name));
+    let answers = join_all(pools.iter().map(|(pool, bridges)| pool.list(bridges, shell))).await;
+    let mut listings = Listings::new();
+    for (pool, answer) in pools.into_keys().zip(answers) {
+        let earlier = listings.remove(&pool.name).unwrap_or(Ok(Volumes::new()));
+        listings.insert(
+            pool.name,
+            earlier.and_then(|earlier| Ok(earlier.into_iter().chain(answer?).collect())),
+        );
+    }
+    Ok(listings)
+}
+
+pub(crate) async fn watchers(
+    names: &BTreeSet<&str>,
+    shell: &Shell<'_>,
+    front_end: FrontEnd<'_>,
+) -> Result<Watchers, BoxError> {
+    let pools = pools(front_end).await?;
+    let answers = join_all(
+        pools
+            .iter()
+            .map(|(pool, bridges)| pool.watchers(names, bridges, shell)),
+    )
+    .await;
+    let mut all = Watchers::default();
+    for answer in answers {
+        for (name, is_watched) in answer.watched {
+            *all.watched.entry(name).or_default() |= is_watched;
+        }
+        all.errors.extend(answer.errors);
+    }
+    Ok(all)
+}
+
+/// Each with the hosts that reach it.
+async fn pools(front_end: FrontEnd<'_>) -> Result<BTreeMap<Pool, BTreeSet<String>>, BoxError> {
     let hosts = front_end.hosts().await?;
     let read = |datastore: Node<'_>| {
         let template = datastore
@@ -74,17 +138,7 @@ pub(super) async fn list(
     {
         pools.entry(pool).or_default().extend(bridges);
     }
-    pools.retain(|pool, _| is_wanted(&pool.name));
-    let answers = join_all(pools.iter().map(|(pool, bridges)| pool.list(bridges, shell))).await;
-    let mut listings = Listings::new();
-    for (pool, answer) in pools.into_keys().zip(answers) {
-        let earlier = listings.remove(&pool.name).unwrap_or(Ok(Volumes::new()));
-        listings.insert(
-            pool.name,
-            earlier.and_then(|earlier| Ok(earlier.into_iter().chain(answer?).collect())),
-        );
-    }
-    Ok(listings)
+    Ok(pools)
 }
 
 impl Pool {
@@ -102,9 +156,58 @@ impl Pool {
         }
     }
 
+    fn command<'a>(&'a self, verb: &'a str) -> Vec<&'a str> {
+        let mut words = vec!["rbd", verb];
+        words.extend(COMMON_OPTIONS);
+        words.extend(self.options.iter().map(String::as_str));
+        words
+    }
+
+    /// What a host has answered before it failed still counts.
+    async fn watchers(
+        &self,
+        names: &BTreeSet<&str>,
+        bridges: &BTreeSet<String>,
+        shell: &Shell<'_>,
+    ) -> Watchers {
+        let words = [&FOR_EACH_VOLUME[..], &self.command("status"), &["--"]].concat();
+        let mut answer = Watchers::default();
+        for bridge in bridges.iter().take(MAX_BRIDGES) {
+            let is_left =
+                |name: &&&str| volumes::pool(name) == self.name && !answer.watched.contains_key(**name);
+            let input: String = names
+                .iter()
+                .filter(is_left)
+                .flat_map(|name| [name, "\n"])
+                .collect();
+            if input.is_empty() {
+                break;
+            }
+            let read = |line: &str| {
+                let parts = line
+                    .strip_prefix("onepod:")
+                    .and_then(|line| line.split_once('\t'));
+                if let Some((name, json)) = parts
+                    && let Ok(Status { watchers }) = serde_json::from_str(json)
+                {
+                    answer.watched.insert(name.to_owned(), !watchers.is_empty());
+                }
+                parts.is_some()
+            };
+            match shell.run(Some(bridge), &words, || Ok(input), read).await {
+                Ok(()) => answer.errors.clear(),
+                Err(error) => {
+                    let first = answer.errors.entry(self.name.clone());
+                    first.or_insert(format!("{bridge}: {error}"));
+                }
+            }
+        }
+        answer
+    }
+
     async fn list(&self, bridges: &BTreeSet<String>, shell: &Shell<'_>) -> Result<Volumes, BoxError> {
-        let mut words = Vec::from(LIST);
-        words.extend(self.options.iter().chain([&self.name]).map(String::as_str));
+        let mut words = self.command("ls");
+        words.extend(["--long", &self.name]);
         let mut first_error = None;
         for bridge in bridges.iter().take(MAX_BRIDGES) {
             let mut rows: Vec<Row> = Vec::new();

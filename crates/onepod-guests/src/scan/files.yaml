@@ -41,7 +41,7 @@ the known bitmap:
 a later bitmap:
   host: chain 0; qemu-img bitmap --add disk.0 one-7-2
   vm: *bitmaps
-  changes: &base [disk 0 has another base for incremental backups]
+  changes: &base [disk 0 has an incremental backup that the database lacks]
 a later checkpoint: {host: chain 0; qemu-img bitmap --add disk.0 one-7-1; run '' 'one-7-2 one-7-3', vm: *bitmaps, changes: *base}
 the known overlay:
   host: chain 0; snap 0 2

@@ -119,6 +119,31 @@ fn each_change_of_a_file_is_named() {
     });
 }
 
+/// `qemu-io` opens a file as a guest's QEMU does, and keeps it open until its input ends.
+#[test]
+fn a_disk_is_open_while_qemu_may_write_to_it() {
+    let location = prepare("chain 0; chain 1; chain 2");
+    let request = Request {
+        max_document_bytes: MAX_DOCUMENT_BYTES,
+        local_datastores: &[0],
+        ..Request::default()
+    };
+    fs::write(location.path().join("script"), request.script().unwrap()).unwrap();
+    let output = shell(
+        &location,
+        r#"hold() { mkfifo in$1 out$1; qemu-io $2 0/7/disk.$1 <in$1 >out$1 & }
+        hold 0; hold 1 -r
+        exec 3>in0 4<out0 5>in1 6<out1
+        echo length >&3; read -r answer <&4; echo length >&5; read -r answer <&6
+        cat script | ruby - "$PWD""#,
+    );
+    let mut answer = Answer::default();
+    assert!(output.lines().any(|line| answer.add(line)), "{output}");
+    let files = &answer.guests[0].folder.as_ref().unwrap().files;
+    let open: Vec<bool> = files.iter().map(|file| file.is_open).collect();
+    assert_eq!(open, [true, false, false]);
+}
+
 #[test]
 fn a_bad_document_is_named_and_its_id_still_counts() {
     for (script, words) in [

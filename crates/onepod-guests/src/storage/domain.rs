@@ -1,5 +1,7 @@
 //! The devices that a running guest has now, from libvirt's XML.
 
+use std::ops::Not;
+
 use one_objects::xml::Node;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +24,8 @@ pub(crate) struct Drive {
     pub(crate) source: String,
     pub(crate) format: String,
     pub(crate) is_read_only: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    pub(crate) is_shareable: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +44,7 @@ impl Domain {
             source: attribute(disk, "source", &["file", "dev", "name"]),
             format: attribute(disk, "driver", &["type"]),
             is_read_only: disk.find("readonly").is_some(),
+            is_shareable: disk.find("shareable").is_some(),
         };
         let interface = |nic| {
             Some(Interface {

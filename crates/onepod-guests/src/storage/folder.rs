@@ -4,6 +4,7 @@
 //! copies of itself there (7.4.0, `snap_create` and `snap_delete` of `tm/local` and `tm/shared`).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Not;
 
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +22,12 @@ pub(crate) struct Folder {
     pub(crate) has_memory: bool,
     pub(crate) system_snapshots: BTreeSet<u32>,
     pub(crate) files: Vec<DiskFile>,
+    /// Whether reading it has failed, so that it may have any files.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub(crate) is_unreadable: bool,
+    /// On a shared file system, the host of the last boot, unless that host has reported the file system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) booted_on: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +37,9 @@ pub(crate) struct DiskFile {
     /// The target of a link that leaves the folder: an image that is used in place, or a block device.
     pub(crate) link: Option<String>,
     pub(crate) is_dangling: bool,
+    /// Whether a QEMU on any host has it open for writing.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub(crate) is_open: bool,
     pub(crate) stamp: Option<Stamp>,
     /// `None` unless it is a regular file that oneadmin can read.
     layer: Option<Layer>,
@@ -185,6 +195,10 @@ impl Layer {
 
 /// The last part of an image's path. The drivers spell the directory in several ways, and keep a chain in `NAME.snap`.
 pub(crate) fn image_name(path: &str) -> &str {
-    let image = path.rsplit_once(".snap/").map_or(path, |(image, _)| image);
-    image.rsplit('/').next().unwrap_or_default()
+    image_path(path).rsplit('/').next().unwrap_or_default()
+}
+
+/// The path of an image, given that of any file in its chain.
+pub(crate) fn image_path(path: &str) -> &str {
+    path.rsplit_once(".snap/").map_or(path, |(image, _)| image)
 }

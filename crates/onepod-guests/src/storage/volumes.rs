@@ -87,6 +87,11 @@ pub(crate) fn split(volume: &str) -> Option<(&str, i32, u32)> {
     Some((source, vm.parse().ok()?, disk.parse().ok()?))
 }
 
+/// The id of the disk, if the volume is named after this virtual machine.
+pub(crate) fn own_disk(volume: &str, vm: i32) -> Option<u32> {
+    split(volume).and_then(|(_, owner, disk)| (owner == vm).then_some(disk))
+}
+
 /// The volume that this one is, or was cloned from.
 pub(crate) fn image(volume: &str) -> &str {
     split(volume).map_or(volume, |(source, ..)| source)

@@ -29,6 +29,7 @@ pub(crate) struct Disk {
     pub(crate) source: String,
     pub(crate) format: String,
     pub(crate) is_read_only: bool,
+    pub(crate) is_shareable: bool,
     pub(crate) persistent_image: Option<i32>,
     pub(crate) mebibytes: u64,
     /// Whether a resize has set its size. The size of an image can be an estimate from before its download.
@@ -72,6 +73,7 @@ impl Disk {
                 .unwrap_or(RAW)
                 .to_lowercase(),
             is_read_only: disk.string("READONLY") == "YES",
+            is_shareable: disk.string("SHAREABLE") == "YES",
             persistent_image: disk.number("IMAGE_ID").filter(|_| is_persistent(disk)),
             mebibytes,
             is_enlarged: disk

@@ -84,7 +84,7 @@ pub(super) fn all_tests() -> String {
 }
 
 const FAULTS: &str = "\
-    test(/^(disks::churn|setback::documents|status_summary::faults|vocabulary)::/) \
+    test(/^(disks::churn|setback::documents|setback::writers|status_summary::faults|vocabulary)::/) \
     | test(=archive::a_clone_leaves_its_original_alone) \
     | test(=cache::a_machine_is_read_once_and_never_stale) \
     | test(=cache::changes_of_a_login_count_at_the_next_call) \
@@ -113,6 +113,7 @@ const FAULTS: &str = "\
     | test(=stalls::clients_read_while_the_server_is_read_only) \
     | test(=stored_recovery::an_open_recovery_of_2931480f_continues) \
     | test(=stored_recovery::an_open_recovery_of_4469da95_continues) \
+    | test(=stored_recovery::orders_on_hold_are_listed_without_their_record) \
     | test(=stored_recovery::the_orders_of_4469da95_wait_and_can_be_released) \
     | test(=sunstone::a_link_leads_to_its_page) \
     | test(=sunstone::only_a_long_list_gets_a_process) \

@@ -11,6 +11,7 @@ mod documents;
 mod interrupted;
 mod orders;
 mod persistent_copies;
+mod writers;
 
 /// Two examinations.
 const EXAMINATION_TIMEOUT: Duration = Duration::from_secs(80);
@@ -279,11 +280,15 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
     let adopted = adopted.success()?;
     expect(
         &adopted,
-        &["VM 0 is adopted", "VM 1 is adopted", "disk 1 is volatile"],
+        &[
+            "VM 0 is adopted",
+            "VM 1 is adopted",
+            "disk 1 has a new persistent image",
+        ],
     )?;
     expect(
         &bed.call("one.vm.info", &[Int(forgotten)])?,
-        &["<DISK_ID><![CDATA[1]]>", "<BACKUP_VOLATILE><![CDATA[YES]]>"],
+        &["<DISK_ID><![CDATA[1]]>", "<IMAGE><![CDATA[recovered-"],
     )?;
     expect_guests(&front_end, "unknown", &json!([9]))?;
     let image = bed.call("one.image.info", &[Int(0)])?;

@@ -94,6 +94,30 @@ fn an_open_recovery_continues(bed: &mut TestBed, folder: &str) -> Result<()> {
     expect(&info("vn")?, &["<USED_LEASES>4<"])
 }
 
+/// After a rollback, 2931480f removes the record after a week, whatever waits.
+#[fault]
+fn orders_on_hold_are_listed_without_their_record(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("scheduled actions") {
+        return Ok(());
+    }
+    bed.create_stopped()?;
+    bed.query(&format!(
+        "USE opennebula; {}",
+        sample("4469da95/orders", "rows.sql")?
+    ))?;
+    let front_end = bed.start_services()?;
+    until("the orders in the status", STATUS_TIMEOUT, || {
+        expect(
+            &front_end.status()?["guests"]["waiting"].to_string(),
+            &["action-0", "retention-vm-7"],
+        )?;
+        expect(
+            &front_end.run(&["onepod", "recover"])?,
+            &["action-0", "retention-vm-7"],
+        )
+    })
+}
+
 #[fault]
 fn the_orders_of_4469da95_wait_and_can_be_released(bed: &mut TestBed) -> Result<()> {
     const ACTIVE: &str = "3";

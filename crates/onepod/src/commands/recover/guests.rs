@@ -28,6 +28,8 @@ pub(super) enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Take every listed step that is safe: remove what is gone, and adopt the other guests
+    Repair,
     /// Give guests back to their owners, where they are now; restarts oned and no guest
     Adopt {
         /// Ids as in `onepod recover`
@@ -63,7 +65,8 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
             print_verbatim(&(serde_json::to_string(&report(api, &tools, paths).await?)? + "\n"));
         }
         Command::Guests { json: false } => print(&text(&report(api, &tools, paths).await?)),
-        Command::Adopt { ids } => adopt(ids, api, &tools, paths).await?,
+        Command::Repair => return Box::pin(repair(api, &tools, paths)).await,
+        Command::Adopt { ids } => return adopt(ids, api, &tools, paths).await,
         Command::Release(selection) => {
             return orders::decide(selection, Decision::Release, api, &tools, paths).await;
         }
@@ -102,12 +105,44 @@ pub(super) fn text(report: &Report) -> String {
     report.lines().iter().map(|line| sanitize(line) + "\n").collect()
 }
 
+/// Fails if a guest or a host is still listed afterwards.
+async fn repair(api: &Api, command: &CommandTools, paths: &Paths) -> CommandResult {
+    let front_end = FrontEnd::new(&command.settings, paths, &command.tools);
+    print("Looking for guests that are gone\n");
+    for id in onepod_guests::remove_all_gone(&api.log_in(paths).await?, front_end).await? {
+        print(&format!("VM {id} is removed\n"));
+    }
+    // An adoption can free the address that the next guest needs.
+    let mut tried = Vec::new();
+    loop {
+        let mut ids = Report::read(front_end).await?.adoptable();
+        ids.retain(|id| !tried.contains(id));
+        if ids.is_empty() {
+            break;
+        }
+        adopt(&ids, api, command, paths).await?;
+        tried.extend(ids);
+    }
+    let rest = report(api, command, paths).await?;
+    print(&text(&rest));
+    Ok(exit_code(!rest.lists_guests()))
+}
+
+fn exit_code(is_complete: bool) -> ExitCode {
+    if is_complete {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
+}
+
+/// A guest that cannot be adopted is named and fails the command, and the others are still adopted.
 async fn adopt(
     ids: &[i32],
     api: &Api,
     command @ CommandTools { settings, tools }: &CommandTools,
     paths: &Paths,
-) -> Result<(), BoxError> {
+) -> CommandResult {
     const REPEAT: &str = "Repeat the command in the active front-end";
     let client = api.log_in(paths).await?;
     let supervisor = LocalFrontEnd { settings, paths };
@@ -115,13 +150,23 @@ async fn adopt(
     print("Examining the guests again\n");
     let mut adoption = Adoption::prepare(ids, FrontEnd::new(settings, paths, tools)).await?;
     let notes = adoption.notes();
-    for id in ids.iter().filter(|id| !notes.contains_key(id)) {
+    let refusals = adoption.refusals().clone();
+    for (id, reason) in &refusals {
+        print_error(&sanitize(&format!("cannot adopt VM {id}: {reason}")));
+    }
+    for id in ids
+        .iter()
+        .filter(|id| !notes.contains_key(id) && !refusals.contains_key(id))
+    {
         print(&format!(
             "VM {id} does not differ from the database, and needs no adoption\n"
         ));
     }
     if notes.is_empty() {
-        return Ok(());
+        if !refusals.is_empty() {
+            print_error("Nothing was adopted");
+        }
+        return Ok(exit_code(refusals.is_empty()));
     }
     // The comparison of large disks can take hours, in which tenants go on working.
     supervisor.wait_until_idle(&client).await?;
@@ -129,7 +174,7 @@ async fn adopt(
     // The hold does not reach the oned of a standby that has taken over.
     let expect_held = async || {
         if supervisor.is_oned_held().await? {
-            Ok(())
+            Ok::<(), BoxError>(())
         } else {
             fail(format!("oned no longer waits for the adoption. {REPEAT}"))
         }
@@ -164,7 +209,7 @@ async fn adopt(
     started.explain(|error| {
         format!("the adoption is complete, but oned has not started yet: see `onepod status`. {error}")
     })?;
-    Ok(())
+    Ok(exit_code(refusals.is_empty()))
 }
 
 /// onedb reports each correction as an error, so its output goes to a file. A failure quotes the last lines.

@@ -14,7 +14,7 @@ use super::{seed, setup, start_hosts};
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
 use crate::release::{FRONT_END, Release, scenario};
-use crate::shell::{Shell, blocks};
+use crate::shell::Shell;
 
 mod series;
 
@@ -102,7 +102,7 @@ fn round(release: &mut Release, cloud: &mut Cloud<'_>, incident: Incident) -> Re
             ensure!(guests["silent_hosts"] == 0, "{guests}");
             Ok(guests)
         })?;
-        println!("{}", Shell::new(release)?.play(PAGE, "## See what differs")?);
+        println!("{}", Shell::new(release)?.play(PAGE, "## 1. See what differs")?);
         ensure!(ids(&report["moved"]).contains(&moved), "{report}");
         let terminated = before.keys().copied().filter(|id| !cloud.guests.contains_key(id));
         ensure!(ids(&report["missing"]) == terminated.collect(), "{report}");
@@ -164,19 +164,8 @@ pub(super) fn restore(release: &mut Release, incident: Incident) -> Result<()> {
 
 /// Runs the commands of the page. Then the owners stop and start each adopted guest, which must keep its disk and its address.
 fn repair(release: &Release, cloud: &mut Cloud<'_>, report: &Value) -> Result<()> {
-    let shell = Shell::new(release)?;
-    let run = |heading: &str, ids: &str| shell.run(&format!("ID='{ids}'\n{}", blocks(PAGE, heading)?[0].1));
-    for id in ids(&report["missing"]) {
-        run("### Remove a guest that is gone", &id.to_string())?;
-    }
+    println!("{}", Shell::new(release)?.play(PAGE, "## 2. Repair")?);
     let adopted = &ids(&report["unknown"]) | &ids(&report["moved"]);
-    println!(
-        "{}",
-        run(
-            "### Adopt a guest",
-            &adopted.iter().map(|id| format!("{id} ")).collect::<String>()
-        )?
-    );
     expect_words(
         &release.exec(&["onepod", "recover", "guests"])?,
         &["No guest differs"],

@@ -64,7 +64,7 @@ fn only_a_guest_that_never_booted_is_retried(bed: &mut TestBed) -> Result<()> {
     expect_guests(&front_end, "moved", &json!([1, 2]))?;
     expect(
         &expect_retries(&["0"])?,
-        &["caught it in an operation", "`onepod recover adopt 1 2`"],
+        &["caught it in an operation", "steps of VM 1, 2 at once"],
     )?;
     front_end.run(&["onepod", "recover", "dismiss", "1"])?;
     expect(&expect_retries(&["0"])?, &["onepod recover adopt 1 "])?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::cluster::until;
@@ -22,14 +22,21 @@ pub(super) fn follow_advice(release: &Release) -> Result<BTreeSet<i64>> {
     let operations = operation_commands(release, &listed)?;
     // The report's commands are for the reader's machine, and those of the JSON for the pod.
     let shell = Shell::new(release)?;
-    for command in guest_commands(&report)? {
-        println!("$ {command}\n{}", shell.run(&command)?);
+    if let Some(command) = repair_command(&report) {
+        println!("$ {command}\n{}", shell.run(command)?);
     }
     for command in operations {
         println!("$ {command}\n{}", release.exec(&["sh", "-c", &command])?);
     }
     wait_for_comparison(release)?;
     Ok(listed)
+}
+
+pub(super) fn is_told_to_register_hosts(release: &Release) -> Result<bool> {
+    wait_for_comparison(release)?;
+    let report = release.exec(&["onepod", "recover"])?;
+    println!("{report}");
+    Ok(report.contains("added after the backup"))
 }
 
 pub(super) fn expect_no_step(release: &Release) -> Result<()> {
@@ -61,7 +68,7 @@ pub(super) fn decide_orders(release: &Release, withdrawn: &str) -> Result<()> {
         expect_words(&list, &[&format!("{withdrawn:?}")])?;
     }
     let shell = Shell::new(release)?;
-    let commands = blocks(PAGE, "### Release or discard orders")?;
+    let commands = blocks(PAGE, "## 3. Release or discard orders")?;
     for (block, name, answer) in [(1, withdrawn, "is discarded"), (0, "--all", "is released")] {
         expect_words(
             &shell.run(&format!("NAME={name}\n{}", commands[block].1))?,
@@ -88,21 +95,12 @@ fn wait_for_comparison(release: &Release) -> Result<()> {
     })
 }
 
-fn guest_commands(report: &str) -> Result<Vec<String>> {
-    let commands_after = |start: &str| -> Result<Vec<String>> {
-        let lines = report.lines().filter(|line| line.starts_with(start));
-        let command = |line: &str| match line.split('`').collect::<Vec<_>>()[..] {
-            [_, command, _] => Ok(command.to_owned()),
-            _ => bail!("a step must have one command: {line}"),
-        };
-        lines.map(command).collect()
-    };
-    let mut commands = commands_after("  next step:")?;
-    if let Some(adopt_all) = commands_after("To adopt all")?.pop() {
-        commands.retain(|command| !command.starts_with("kubectl opennebula recover adopt"));
-        commands.push(adopt_all);
-    }
-    Ok(commands)
+/// The one command for all guests, if any is listed.
+fn repair_command(report: &str) -> Option<&str> {
+    let line = report
+        .lines()
+        .find(|line| line.starts_with("To take the steps"))?;
+    line.split('`').nth(1)
 }
 
 fn operation_commands(release: &Release, listed: &BTreeSet<i64>) -> Result<Vec<String>> {
