@@ -31,6 +31,7 @@ mod operator;
 mod plan;
 mod site;
 mod vm;
+mod writers;
 
 const NETWORK: u8 = 9;
 

@@ -4,6 +4,7 @@
 use anyhow::{Context as _, Result, ensure};
 
 use crate::hypervisors::Host;
+use crate::release::Release;
 
 /// Prints the marker's offset.
 const WRITE: &str = r#"set -e
@@ -32,10 +33,18 @@ pub(super) fn write(host: &Host, vm: i64, target: &str, number: u8) -> Result<Ma
 }
 
 pub(super) fn expect(host: &Host, path: &str, markers: &[Marker]) -> Result<()> {
+    expect_by(|script| host.run(script), path, markers)
+}
+
+pub(super) fn expect_on_front_end(release: &Release, path: &str, markers: &[Marker]) -> Result<()> {
+    expect_by(|script| release.exec(&["sh", "-c", script]), path, markers)
+}
+
+fn expect_by(run: impl Fn(&str) -> Result<String>, path: &str, markers: &[Marker]) -> Result<()> {
     let read = |Marker { number, offset }: &Marker| format!(" -c 'read -q -P {number} {offset} 512'");
     let reads: String = markers.iter().map(read).collect();
     // QEMU would look for a backing file beside the link.
-    let errors = host.run(&format!(
+    let errors = run(&format!(
         "qemu-io -r -U {reads} -c quit $(realpath -eq {path} || echo {path}) 2>&1 || echo failed"
     ))?;
     ensure!(
