@@ -64,7 +64,9 @@ fn play(release: &mut Release, random: &mut StdRng) -> Result<()> {
         expect_consistent_database(release)
     })?;
     let mut machines: Vec<&mut Machine> = stories.iter_mut().flat_map(Story::machines).collect();
-    machines.retain(|machine| machine.state != State::Done);
+    let terminated: Vec<_> = machines
+        .extract_if(.., |machine| machine.state == State::Done)
+        .collect();
     machines.shuffle(random);
     release.step("the owners start their guests", |release| {
         let site = Site { release, hosts };
@@ -80,6 +82,9 @@ fn play(release: &mut Release, random: &mut StdRng) -> Result<()> {
     machines.shuffle(random);
     release.step("the owners terminate their guests", |release| {
         let site = Site { release, hosts };
+        for machine in terminated {
+            machine.terminate_if_back(site)?;
+        }
         while let Some(machine) = machines.pop() {
             machine.bring(site, State::Done)?;
             machines.iter().try_for_each(|other| other.expect_markers(site))?;

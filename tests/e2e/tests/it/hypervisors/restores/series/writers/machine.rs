@@ -163,6 +163,14 @@ impl Machine {
         Ok(())
     }
 
+    /// A terminated guest is back if it has lost nothing that the examination can see, as one that was on hold.
+    pub(super) fn terminate_if_back(&mut self, site: Site<'_>) -> Result<()> {
+        if self.info(site)?.state() == Some(Done) {
+            return Ok(());
+        }
+        self.bring(site, Done)
+    }
+
     pub(super) fn expect_markers(&self, site: Site<'_>) -> Result<()> {
         let vm = self.info(site)?;
         markers::expect(&host_of(site, &vm)?, &vm.disk_path(ROOT_DISK)?, &self.markers)
