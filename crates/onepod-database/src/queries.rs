@@ -19,6 +19,7 @@ pub mod local_files;
 mod membership;
 pub mod migration;
 pub mod objects;
+pub mod placements;
 pub mod raft_log;
 pub mod restored;
 pub mod rollback_guard;

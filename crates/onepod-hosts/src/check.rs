@@ -9,6 +9,7 @@ use super::{Driver, Host, HostName, HostState, monitor_log};
 
 mod front_end;
 pub(crate) mod key_exchange;
+pub(crate) mod lag;
 mod manifest;
 pub(crate) mod names;
 pub(crate) mod probe;
@@ -17,6 +18,7 @@ pub mod visit;
 
 pub use front_end::FrontEnd;
 pub(crate) use front_end::hosts_without_data;
+use lag::{Guests, Lag};
 pub use names::Check;
 
 /// Each host is tried with this many others: all pairs would be too many connections in a large cluster.
@@ -94,7 +96,11 @@ pub async fn run(
         .registered
         .as_ref()
         .and_then(|host| front_end.members.get(&host.id));
-    let facts = probe::all(target, member, front_end, paths, tools).await;
+    let guests = front_end.guests_of(member, paths).await.unwrap_or_else(|error| {
+        tracing::warn!("hosts: the guests of {} are not compared: {error}", target.name);
+        Guests::default()
+    });
+    let facts = probe::all(target, member, &guests, front_end, paths, tools).await;
     let facts = facts.as_ref().map_err(String::as_str);
     let mut verdicts = verdict::of_probes(facts, target, front_end);
     if let Some(host) = &target.registered {
@@ -104,6 +110,11 @@ pub async fn run(
         let state = manager
             .map(|manager| verdict::of_other_manager(manager, &host.name))
             .or_else(|| verdict::of_agent(facts.ok()?, host))
+            .or_else(|| {
+                let lag = Lag::of(&guests, facts.ok()?);
+                (!lag.is_empty())
+                    .then(|| verdict::of_lag_in_one_look(&lag, monitor_log::complaint(host.id, paths), host))
+            })
             .or_else(|| lacks_data.then(verdict::without_data));
         verdicts.push((
             Check::State,

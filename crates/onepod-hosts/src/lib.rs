@@ -23,6 +23,7 @@ mod directories;
 pub mod drivers;
 pub mod fencing;
 pub mod guard;
+pub mod host_key;
 pub mod join;
 mod monitor_log;
 mod monitord;
@@ -116,6 +117,11 @@ impl HostState {
     /// Whether no operator has taken the host out of service.
     fn is_enabled(self) -> bool {
         !matches!(self, Self::Disabled | Self::Offline)
+    }
+
+    /// Whether oned expects the reports of an agent.
+    fn is_monitored(self) -> bool {
+        matches!(self, Self::Monitored | Self::Disabled)
     }
 }
 

@@ -77,7 +77,12 @@ pub(crate) async fn state(client: &Client, id: i32) -> Result<HostState, one_xml
 impl Member {
     /// Whether it is a machine that no operator has set offline.
     pub(crate) fn is_managed(&self) -> bool {
-        self.host.driver_name != DUMMY_DRIVER && self.host.state != HostState::Offline
+        self.is_machine() && self.host.state != HostState::Offline
+    }
+
+    /// The dummy driver only pretends one.
+    pub(crate) fn is_machine(&self) -> bool {
+        self.host.driver_name != DUMMY_DRIVER
     }
 
     /// A restart of its agent resets its capacity.

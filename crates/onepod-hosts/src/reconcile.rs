@@ -22,23 +22,27 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
 
 use crate::check::{self, FrontEnd};
+use crate::fencing::Fencer;
 use crate::fencing::policy::{Policy, Silence};
-use crate::fencing::witnesses::Contact;
+use crate::fencing::witnesses::Questions;
 use crate::pool::{self, Member, Members};
 use crate::{API_TIMEOUT, HostState, onegate, repair};
 
 mod decide;
+mod evacuees;
 mod heartbeat;
 mod observe;
 pub(crate) mod pod;
 mod report;
 pub(crate) mod requests;
+mod suspects;
 mod worker;
 
 pub(crate) use decide::rest_between_looks;
 use pod::Pod;
 use report::HostReport;
 use requests::Requests;
+use suspects::Suspects;
 
 /// Between two looks at the hosts' states, unless one of them is about to change.
 const POLL_INTERVAL: Duration = BEAT.saturating_mul(4);
@@ -47,6 +51,10 @@ const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
 
 /// Each host logs in to the front-end in turn, whose sshd accepts ten unfinished logins.
 const CONCURRENT_LOGINS: usize = 8;
+/// With those that wait for a host that does not answer.
+const OPEN_LOGINS: usize = 32;
+/// Outside of the attempts to fence.
+const CONCURRENT_BMC_QUERIES: usize = 16;
 
 /// What the workers have in common.
 pub(crate) struct Shared {
@@ -59,7 +67,11 @@ pub(crate) struct Shared {
     error: watch::Sender<Option<(Instant, String)>>,
     cloud: watch::Sender<Cloud>,
     reports: watch::Sender<BTreeMap<i32, HostReport>>,
+    evacuees: watch::Sender<evacuees::Remarks>,
     logins: Semaphore,
+    open_logins: Semaphore,
+    bmc_queries: Semaphore,
+    questions: Questions,
     /// Held while a host is offline for the restart of its agent.
     restart: Semaphore,
     running: Semaphore,
@@ -73,6 +85,8 @@ struct Cloud {
     front_end: Option<Arc<FrontEnd>>,
     policy: Policy,
     without_data: Arc<BTreeSet<i32>>,
+    /// For each host that an operator has set offline, the guests that count as running.
+    unmonitored: Arc<BTreeMap<i32, Vec<i32>>>,
     /// For each host, the number of the last request to look at it.
     requested: Arc<BTreeMap<i32, u64>>,
 }
@@ -88,7 +102,11 @@ impl Shared {
             error: watch::Sender::default(),
             cloud: watch::Sender::default(),
             reports: watch::Sender::default(),
+            evacuees: watch::Sender::default(),
             logins: Semaphore::new(CONCURRENT_LOGINS),
+            open_logins: Semaphore::new(OPEN_LOGINS),
+            bmc_queries: Semaphore::new(CONCURRENT_BMC_QUERIES),
+            questions: Questions::default(),
             restart: Semaphore::new(1),
             running: Semaphore::new(1),
         }
@@ -104,9 +122,14 @@ impl Shared {
         }
     }
 
-    fn contacts(&self) -> BTreeMap<i32, Contact> {
+    fn fencer(&self) -> Fencer<'_> {
         let reports = self.reports.borrow();
-        reports.iter().map(|(id, report)| (*id, report.contact)).collect()
+        Fencer {
+            paths: &self.paths,
+            tools: &self.tools,
+            contacts: reports.iter().map(|(id, report)| (*id, report.contact)).collect(),
+            questions: &self.questions,
+        }
     }
 
     async fn log_in(&self) -> Result<Client, BoxError> {
@@ -129,7 +152,11 @@ impl Shared {
 /// Runs until it is dropped. A second call waits for that.
 pub(crate) async fn run(shared: &Shared, pod: &dyn Pod) {
     let _running = shared.running.acquire().await;
-    tokio::join!(list(shared, pod), run_workers(shared, pod));
+    tokio::join!(
+        list(shared, pod),
+        run_workers(shared, pod),
+        evacuees::run(shared, pod)
+    );
 }
 
 async fn run_workers(shared: &Shared, pod: &dyn Pod) {
@@ -156,6 +183,7 @@ struct Listing {
     polled: Option<Instant>,
     refreshed: Option<Instant>,
     requests: u64,
+    suspects: Suspects,
     /// `None` until they have been counted.
     outdated_guests: Option<Vec<i32>>,
 }
@@ -187,6 +215,7 @@ async fn list(shared: &Shared, pod: &dyn Pod) {
             shared.board.set_hosts(report::view(
                 &cloud,
                 &reports,
+                &shared.evacuees.borrow(),
                 listing.outdated_guests.as_deref().unwrap_or_default(),
             ));
             if leads && report::are_current(&cloud, &reports) {
@@ -237,6 +266,11 @@ impl Listing {
             cloud.policy = Policy::read(&client, &settings, paths, &shared.board.services()).await?;
         }
         drop(restart);
+        if has_changed || is_stale || !cloud.unmonitored.is_empty() {
+            let guests = suspects::unmonitored(&cloud.members, &settings, paths).await?;
+            has_changed |= guests != *cloud.unmonitored;
+            cloud.unmonitored = Arc::new(guests);
+        }
         if (is_stale || cloud.front_end.is_none()) && cloud.members.values().any(Member::is_managed) {
             // After a rollback, development builds up to 6 would trust this record of their own last copy.
             files::remove(&paths.synced_remotes())?;
@@ -255,9 +289,11 @@ impl Listing {
         }
         // This query reads all guests. New ones have the right address, and an adoption ends with a request.
         let must_count = requested.is_some() || (is_stale && self.outdated_guests != Some(Vec::new()));
+        let suspects = self.suspects.find_new(&cloud, &settings, shared).await;
+        has_changed |= !suspects.is_empty();
         self.requests += 1;
-        Arc::make_mut(&mut cloud.requested)
-            .extend(requested.into_iter().flatten().map(|id| (id, self.requests)));
+        let ids = requested.into_iter().flatten().chain(suspects);
+        Arc::make_mut(&mut cloud.requested).extend(ids.map(|id| (id, self.requests)));
         if is_stale || has_changed {
             shared.cloud.send_replace(cloud);
         }

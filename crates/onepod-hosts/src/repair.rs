@@ -90,6 +90,20 @@ pub(crate) async fn set_route(
         .map(drop)
 }
 
+/// Without its record of what it has reported, an agent reports the states of all guests with its next probe (`probe_db.rb`).
+pub(crate) async fn forget_states(host: &Host, directory: &str, tools: &Tools) -> Result<(), BoxError> {
+    let remove = r#"rm -f -- "$0"/im/status_*_"$1".db*"#;
+    Shell::new(tools, SCRIPT_TIMEOUT)
+        .guarded()
+        .output(
+            Some(&host.name),
+            &["sh", "-c", remove, directory, &host.id.to_string()],
+            "",
+        )
+        .await
+        .map(drop)
+}
+
 /// The agent's own next report can be two minutes away.
 pub(crate) async fn request_data(
     member: &Member,

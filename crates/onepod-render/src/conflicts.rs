@@ -119,6 +119,20 @@ pub(super) fn local_api(section: &Section) -> Option<String> {
     })
 }
 
+/// A warning about another directory for the drivers on hosts: many of them call each other by its default path (7.0.2 to 7.4.0).
+pub(super) fn moved_drivers(section: &Section) -> Option<String> {
+    const DEFAULT: &str = "/var/tmp/one";
+    let mut values = section.values.iter();
+    let given =
+        values.find(|one| section.file.section == "oned" && one.place.name() == "SCRIPTS_REMOTE_DIR")?;
+    (given.value.as_str()?.trim_end_matches('/') != DEFAULT).then(|| {
+        format!(
+            "SCRIPTS_REMOTE_DIR (ONEPOD_CONFIG, oned) does not move all drivers: those for networks, TPMs and the sizes of disks still \
+             use {DEFAULT} on the hosts. Remove it, and mount another directory there: see docs/addons.md#drivers-on-the-hosts"
+        )
+    })
+}
+
 /// Refuses drivers whose program is not in `directory`: oned and monitord end then (`DriverManager.h`). An absolute path may be on a
 /// volume that is not mounted yet.
 pub(super) fn check_drivers(settings: &Settings, directory: &Path) -> Result<(), ConfigErrors> {
@@ -199,6 +213,15 @@ mod tests {
                 is_local,
                 "{address}"
             );
+        }
+    }
+
+    #[test]
+    fn warns_of_another_directory_for_the_drivers() {
+        for (directory, warns) in [("/srv/one", true), ("/var/tmp/one/", false)] {
+            let overrides = Overrides::parse(&format!("oned: {{SCRIPTS_REMOTE_DIR: {directory}}}")).unwrap();
+            let warning = moved_drivers(overrides.section("oned").unwrap());
+            assert_eq!(warning.is_some(), warns, "{directory}");
         }
     }
 

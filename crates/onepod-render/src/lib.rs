@@ -174,6 +174,7 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
             plan.warnings.extend(conflicts::without_effect(section, settings));
             plan.warnings.extend(conflicts::fireedge_logins(section, release));
             plan.warnings.extend(conflicts::local_api(section));
+            plan.warnings.extend(conflicts::moved_drivers(section));
             // A value of the user's takes precedence.
             edits.retain(|edit| values.iter().all(|one| one.place != edit.value.place));
             edits.extend(values.into_iter().map(|value| Edit {

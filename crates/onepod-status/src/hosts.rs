@@ -54,6 +54,7 @@ words! {
         Waiting "waiting"
         Fenced "fenced"
         NotFenced "not-fenced"
+        PoweringOff "powering-off"
     }
 }
 
@@ -62,6 +63,7 @@ impl FencingState {
     pub fn description(self) -> &'static str {
         match self {
             Self::Waiting => "is silent",
+            Self::PoweringOff => "is being powered off",
             Self::Fenced => "is fenced",
             Self::NotFenced => "is not fenced, and its guests stay",
         }

@@ -30,11 +30,16 @@ pub struct Site {
     pub hosts: Hosts,
 }
 
-/// Switches fencing on, with a password as PowerShell saves it. Call this before the first start.
+/// Switches fencing on. Call this before the first start.
 pub fn enable(bed: &mut TestBed, silence_seconds: u32) -> Result<()> {
-    bed.pod.add_volume("/run/secrets/fencing")?;
     bed.pod
         .set("ONEPOD_FENCING_SILENCE", &silence_seconds.to_string());
+    enable_by_default(bed)
+}
+
+/// The same without `silenceSeconds`. The password is as PowerShell saves it.
+pub fn enable_by_default(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/run/secrets/fencing")?;
     let folder = bed.pod.path("-run-secrets-fencing");
     fs::write(folder.join("username"), "fence")?;
     let password: Vec<u8> = "\u{feff}bmc-password\r\n"
@@ -48,23 +53,44 @@ impl Site {
     /// Starts the hosts and the front-end.
     pub fn start(bed: &mut TestBed, network: u8) -> Result<(Self, Container)> {
         let hosts = Hosts::beside(bed, network, 3)?;
+        let names = hosts.all().map(|host| host.address).collect();
+        Self::register(hosts, names, bed)
+    }
+
+    /// The same with the names kvm-1 to kvm-3, each of which also has an IPv6 address. Only the hosts have a route to those.
+    pub fn start_dual_stack(bed: &mut TestBed, network: u8) -> Result<(Self, Container)> {
+        let hosts = Hosts::beside(bed, network, 3)?;
+        let (mut names, mut entries) = (Vec::new(), Vec::new());
+        for (index, host) in (1..).zip(hosts.all()) {
+            let (name, address) = (format!("kvm-{index}"), format!("2001:db8::{index}"));
+            host.run(&format!("ip address add {address}/64 dev br0 nodad"))?;
+            hosts.run(&format!("echo {address} {name} >>/etc/hosts"))?;
+            entries.push(format!("{} {name}\n{address} {name}\n", host.address));
+            names.push(name);
+        }
+        let file = bed.pod.path("hosts");
+        fs::write(&file, fs::read_to_string(&file)? + &entries.concat())?;
+        Self::register(hosts, names, bed)
+    }
+
+    fn register(hosts: Hosts, names: Vec<String>, bed: &mut TestBed) -> Result<(Self, Container)> {
         bed.pod.set("ONEPOD_DISABLE", "fireedge,guacd,oneflow,onegate");
         bed.pod.set_config(CONFIG)?;
         let front_end = bed.start_services()?;
         hosts.run(&front_end.run(&["onepod", "host", "join-script"])?)?;
         hosts.run(&format!("chown oneadmin: /srv/shared; runuser -u oneadmin -- sh -ec 'mkdir -p ~/datastores; ln -s /srv/shared ~/datastores/{SHARED}'"))?;
-        for (number, host) in (21..).zip(hosts.all()) {
+        for (number, name) in (21..).zip(names) {
             let id = bed
                 .call(
                     "one.host.allocate",
-                    &[Text(&host.address), Text("qemu"), Text("qemu"), Int(-1)],
+                    &[Text(&name), Text("qemu"), Text("qemu"), Int(-1)],
                 )?
                 .parse()?;
             bed.call(
                 "one.host.update",
                 &[
                     Int(id),
-                    Text(&format!("FENCE_IP={}", address(network, number))),
+                    Text(&format!("FENCE_IP={}", address(hosts.network, number))),
                     Int(1),
                 ],
             )?;

@@ -89,3 +89,38 @@ OneGate is unreachable:
   fact: {name: onegate, code: 1, text: ''}
   check: onegate
   remedy: '192.0.2.1:5030'
+
+no program runs in the directory of the drivers:
+  fact: {name: use, code: 1, text: 'run /var/tmp: it is mounted with noexec'}
+  check: remotes
+  remedy: '/opt/one-drivers /var/lib/one-remotes none bind'
+
+the directory of the drivers is full:
+  fact: {name: use, code: 1, text: 'write /var/tmp/one: No space left on device'}
+  check: remotes
+  remedy: 'make room'
+
+fragments are lost:
+  fact: {name: monitoring-large, code: 1, text: ''}
+  check: monitoring-udp
+  remedy: 'fragments'
+
+the clock is ahead:
+  fact: {name: clock, code: 0, text: '1799000061'}
+  check: monitoring-tcp
+  remedy: 'NTP'
+
+the clock is behind:
+  fact: {name: clock, code: 0, text: '1798000000'}
+  check: monitoring-tcp
+  remedy: 'NTP'
+
+a datastore on NFS 3:
+  fact: {name: weak-locks, code: 0, text: '/var/lib/one/datastores/100'}
+  check: libvirt
+  remedy: 'vers=4.2'
+
+a program does not run for another reason than noexec:
+  fact: {name: use, code: 1, text: 'run /var/tmp/one: Operation not permitted'}
+  check: remotes
+  remedy: 'fapolicyd'

@@ -7,6 +7,7 @@ use std::os::unix::fs::MetadataExt as _;
 use hyper::Uri;
 use one_xmlrpc::Client;
 use onepod_database::activity;
+use onepod_database::local_files::{DEFAULT_LOCATION, LOCATION_KEY};
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -16,6 +17,7 @@ use onepod_settings::advertised::ONEGATE_PROXY_ADDRESS;
 use onepod_settings::vendor::keys;
 use tokio::net::UdpSocket;
 
+use super::lag::{Guests, Periods};
 use super::manifest;
 use crate::directories::Directories;
 use crate::ownership::take_over;
@@ -36,6 +38,8 @@ pub struct FrontEnd {
     pub(super) release: String,
     pub(super) uid: u32,
     pub(crate) directories: Directories,
+    /// `DATASTORE_LOCATION`.
+    pub(super) datastores: String,
     pub(crate) hostname: String,
     /// The id of its present run.
     pub(super) run: String,
@@ -45,10 +49,13 @@ pub struct FrontEnd {
     pub(crate) monitor_port: u16,
     /// Whether monitord's log shows the messages that arrive, which depends on its level.
     pub(super) logs_messages: bool,
+    pub(crate) periods: Periods,
     pub(super) onegate: Option<Uri>,
     pub(super) remotes: Remotes,
     pub(super) members: Members,
     pub(super) without_data: BTreeSet<i32>,
+    /// For the guests of a registered host, which must be read just before its probes.
+    pub(super) settings: Option<Settings>,
     /// The other installation of each host on which it stands back.
     pub(super) other_managers: BTreeMap<i32, String>,
 }
@@ -82,6 +89,7 @@ impl FrontEnd {
         self.remotes = Remotes::read(paths, tools).await?;
         self.members = pool::members(client).await?;
         self.without_data = hosts_without_data(settings, paths).await?;
+        self.settings = Some(settings.clone());
         self.other_managers = take_over::managers(settings, paths).await?;
         Ok(())
     }
@@ -104,6 +112,13 @@ impl FrontEnd {
             && AGENT_DRIVERS.contains(&member.monitoring_driver.as_str())
     }
 
+    pub(super) async fn guests_of(&self, member: Option<&Member>, paths: &Paths) -> Result<Guests, BoxError> {
+        match member.zip(self.settings.as_ref()) {
+            Some((member, settings)) => Guests::read(member, self, settings, paths).await,
+            None => Ok(Guests::default()),
+        }
+    }
+
     fn of_files(release: String, settings: &Settings, paths: &Paths) -> Result<Self, BoxError> {
         let oned = configuration(&paths.oned_conf())?;
         let advertised = settings.advertised();
@@ -117,6 +132,9 @@ impl FrontEnd {
             release,
             uid: rustix::process::geteuid().as_raw(),
             directories: Directories::read(paths)?,
+            datastores: oned
+                .get(LOCATION_KEY)
+                .map_or_else(|| DEFAULT_LOCATION.to_owned(), Into::into),
             hostname: settings.hostname().to_owned(),
             run: files::read_text(&paths.run_id())?
                 .unwrap_or_default()
@@ -129,10 +147,12 @@ impl FrontEnd {
             monitor_address: settings.monitor_address().to_owned(),
             monitor_port: crate::monitord::address(paths)?.port(),
             logs_messages: false,
+            periods: Periods::of(&configuration(&paths.monitord_conf())?),
             onegate: onegate.and_then(|url| url.parse().ok()).filter(is_web),
             remotes: Remotes::default(),
             members: Members::new(),
             without_data: BTreeSet::new(),
+            settings: None,
             other_managers: BTreeMap::new(),
         })
     }

@@ -37,11 +37,23 @@ migrate() {
   return 1
 }
 
-export -f on listen migrate
+# Prints the datastores on NFS 3, and those whose locks stay on this host.
+weak_locks() {
+  local directory
+  for directory in "$1"/[0-9]*/; do
+    if findmnt --noheadings --output FSTYPE,OPTIONS --target "$directory" | grep -Eq '^nfs |^nfs4 .*local_lock=(all|posix)'; then
+      printf '%s ' "${directory%/}"
+    fi
+  done
+}
+
+export -f on listen migrate weak_locks
 export name message peer_ssh=${ssh[*]}
 
 seconds=25
 probe uid id -u
+probe clock date +%s
+probe weak-locks bash -c 'weak_locks "$1"' - "$datastores"
 probe virtualization test -c /dev/kvm -a -r /dev/kvm -a -w /dev/kvm
 for peer in $peers; do
   probe "to $peer" "${ssh[@]}" "$peer" true
@@ -51,6 +63,9 @@ done
 seconds=8
 probe monitoring-tcp bash -c 'echo "$1" >"$0"' "/dev/tcp/$monitor_address/$monitor_port" "$message-tcp"
 probe monitoring-udp bash -c 'for _ in 1 2 3; do echo "$1" >"$0"; done' "/dev/udp/$monitor_address/$monitor_port" "$message-udp"
+# The report of a host with ten guests needs several packets. The pauses let the host learn of a smaller MTU on the way.
+probe monitoring-large bash -c 'for _ in 1 2 3; do printf "%-4000s\n" "$1" | dd bs=4001 iflag=fullblock status=none >"$0"; sleep 0.2; done' \
+  "/dev/udp/$monitor_address/$monitor_port" "$message-large"
 case $onegate_scheme in
   # The same request as the readiness probe, which OneGate does not log as an error.
   http) probe onegate bash -c 'exec 3<>"$0" && printf "TRACE /onepod-readiness HTTP/1.0\r\n\r\n" >&3 && grep -qm1 ^HTTP/ <&3' \

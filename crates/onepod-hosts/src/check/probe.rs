@@ -7,6 +7,7 @@ use hyper::Uri;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 
+use super::lag::Guests;
 use super::{Check, FrontEnd, Target, manifest};
 use crate::pool::Member;
 use crate::shell::{Shell, printable, whole_error};
@@ -67,6 +68,7 @@ impl Facts {
 /// The probes of the loop. Fails with the output of ssh if it cannot log in.
 pub(crate) async fn state(
     member: &Member,
+    guests: &Guests,
     front_end: &FrontEnd,
     paths: &Paths,
     tools: &Tools,
@@ -76,7 +78,7 @@ pub(crate) async fn state(
         .name
         .parse()
         .map_err(|error| format!("its name {error}"))?;
-    let script = state_script(Some(member), front_end) + "wait\n";
+    let script = state_script(Some(member), guests, front_end) + "wait\n";
     let option = super::key_exchange::cheapest_first(&member.host.name, tools).await;
     let options = Vec::from_iter(option.as_deref());
     let shell = Shell::new(tools, STATE_TIMEOUT).with_options(&options);
@@ -87,13 +89,14 @@ pub(crate) async fn state(
 pub(super) async fn all(
     target: &Target,
     member: Option<&Member>,
+    guests: &Guests,
     front_end: &FrontEnd,
     paths: &Paths,
     tools: &Tools,
 ) -> Result<Facts, String> {
     let message = monitor_log::unique_message();
     let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let script = state_script(member, front_end) + &paths_script(target, front_end, &message);
+    let script = state_script(member, guests, front_end) + &paths_script(target, front_end, &message);
     let shell = Shell::new(tools, SSH_TIMEOUT).with_options(&[
         "-oConnectTimeout=10",
         "-oPermitLocalCommand=yes",
@@ -107,7 +110,7 @@ pub(super) async fn all(
             .insert("login-seconds".to_owned(), Ok(seconds.to_string()));
     }
     // Sending proves nothing for UDP, and for TCP only that some load balancer listens.
-    for protocol in ["tcp", "udp"] {
+    for protocol in ["tcp", "udp", "large"] {
         if let Some(fact @ Ok(_)) = facts.0.get_mut(&format!("monitoring-{protocol}"))
             && front_end.logs_messages
             && !monitor_log::has_received(&format!("{message}-{protocol}"), paths).await
@@ -118,7 +121,8 @@ pub(super) async fn all(
     Ok(facts)
 }
 
-fn state_script(member: Option<&Member>, front_end: &FrontEnd) -> String {
+fn state_script(member: Option<&Member>, guests: &Guests, front_end: &FrontEnd) -> String {
+    let words = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(" ");
     let id = member
         .filter(|member| front_end.expects_agent(member))
         .map(|member| member.host.id.to_string());
@@ -133,6 +137,8 @@ fn state_script(member: Option<&Member>, front_end: &FrontEnd) -> String {
                 front_end.directories.state().unwrap_or_default(),
             ),
             ("agent_config", &front_end.directories.agent_config()),
+            ("running", &words(&guests.running)),
+            ("not_running", &words(&guests.not_running)),
             ("list_remotes", manifest::LIST),
             ("manifest", member.map_or("", |_| &front_end.remotes.manifest)),
             ("library", front_end.remotes.library.unwrap_or_default()),
@@ -157,6 +163,7 @@ fn paths_script(target: &Target, front_end: &FrontEnd, message: &str) -> String 
             ("name", &target.name.0),
             ("peers", &peers.join(" ")),
             ("message", message),
+            ("datastores", &front_end.datastores),
             ("onegate_scheme", scheme),
             (
                 "onegate_address",

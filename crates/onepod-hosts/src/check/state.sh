@@ -34,6 +34,38 @@ writable() {
 }
 export -f writable
 
+# usable DIRECTORY...: does what the drivers do there, or in the nearest directory above: it stores data, and runs a program from the
+# first one. Fails with "write" or "run", the directory, and the error.
+usable() {
+  local wanted directory file error
+  for wanted; do
+    directory=$wanted
+    while [[ ! -e $directory ]]; do directory=$(dirname -- "$directory"); done
+    file=$directory/.onepod-probe-$$-$RANDOM
+    if ! error=$({ printf '#!/bin/sh\n#%65536s\n' '' >"$file" && chmod u+x "$file"; } 2>&1); then
+      error="write $directory: ${error##*: }"
+    elif [[ $wanted == "$1" ]] && ! error=$("$file" 2>&1); then
+      error="run $directory: ${error##*: }"
+      [[ ,$(findmnt --noheadings --output OPTIONS --target "$directory" | tail -n 1), != *,noexec,* ]] ||
+        error="run $directory: it is mounted with noexec"
+    fi
+    rm -f -- "$file"
+    [[ ! $error ]] || { echo "$error"; return 1; }
+  done
+}
+export -f usable
+
+# domains OPTION...: prints the ids of the guests that libvirt lists.
+domains() {
+  local names
+  names=$(timeout "$seconds" virsh --readonly --connect qemu:///system list --name "$@") || return
+  sed -n 's/^one-//p' <<<"$names" | sort
+}
+
+# The guests that OpenNebula takes for running although they have no domain, and the other way round. One line has room for 50 ids.
+ended() { local ids; ids=$(domains) && comm -23 <(tr ' ' '\n' <<<"$running" | sort) <(echo "$ids") | head -n 50 | xargs; }
+started() { local ids; ids=$(domains --state-running) && comm -12 <(tr ' ' '\n' <<<"$not_running" | sort) <(echo "$ids") | head -n 50 | xargs; }
+
 # Fails unless the host has all of the front-end's remotes. Prints "extra" if it has more files.
 drivers() {
   local own version
@@ -78,13 +110,15 @@ agent_target() {
 
 # Fails with what is wrong with this host's monitoring agent.
 agent() {
-  local pid age program replaced
+  local pid age program replaced now
   # The command line is: ruby DIRECTORY/im/DRIVER.d/monitord-client.rb DRIVER HOST_ID HOST_NAME
   read -r pid age _ program _ < <(ps -ww -u "$UID" -o pid=,etimes=,args= --sort=-etimes | awk -v id="$id" '$4 ~ /\/monitord-client\.rb$/ && $6 == id')
   [[ $pid ]] || { echo "does not run"; return 1; }
   [[ ${program%/im/*} -ef $drivers_directory ]] || { echo "runs from ${program%/im/*}"; return 1; }
   replaced=$(stat -c %W "$drivers_directory/VERSION" 2>/dev/null)
-  ((${replaced:-0} <= $(date +%s) - age + 1)) || { echo "is older than its drivers"; return 1; }
+  now=$(date +%s)
+  # Drivers from the future say only that the clock was set back.
+  ((${replaced:-0} <= now - age + 1 || replaced > now)) || { echo "is older than its drivers"; return 1; }
   agent_target "$pid"
 }
 
@@ -95,6 +129,14 @@ probe remotes bash -c 'writable "$@"' - "$drivers_directory" ${state_directory:+
 probe libvirt virsh --quiet --connect qemu:///system uri
 [[ ! $front_end ]] || probe ssh-to-front-end "${ssh[@]}" "$front_end" "$expect_run"
 [[ ! $library ]] || probe library ruby -e 'begin; require ARGV[0]; rescue LoadError; print "missing"; end' "$library"
-[[ ! $manifest ]] || fact drivers drivers
+# One after the other, because the list of the drivers must not have the probe's file.
+{
+  seconds=8 probe use bash -c 'usable "$@"' - "$drivers_directory" "${agent_config%/*}"
+  wait
+  [[ ! $manifest ]] || fact drivers drivers
+  wait
+} &
+[[ ! $running ]] || fact ended ended
+[[ ! $not_running ]] || fact started started
 [[ ! $id ]] || fact agent agent
 fact route route

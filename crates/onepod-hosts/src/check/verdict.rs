@@ -1,19 +1,28 @@
 //! What the facts about a hypervisor mean, and the remedy for each failure. Pure functions.
 
-use onepod_os::elsewhere::FORGET_HOST_KEY;
-
 use super::probe::Facts;
 use super::{Check, FrontEnd, Outcome, Target, Verdict};
-use crate::fencing::witnesses::is_silence;
-use crate::guard::OTHER_FRONT_END;
+use crate::fencing::knock::Answer;
 use crate::pool::Member;
-use crate::{Driver, Host, HostState, NO_ADDRESS};
+use crate::{Driver, HostState};
+
+mod paths;
+mod state;
+
+use paths::{clock, migration, monitoring, monitoring_udp, onegate, ssh_to_front_end, ssh_to_hosts};
+pub(crate) use state::{
+    of_agent, of_evacuees, of_lag, of_lag_in_one_look, of_other_manager, of_state, of_unmonitored,
+    without_data,
+};
 
 /// oneadmin's uid in the vendor's packages.
 const VENDOR_UID: u32 = 9869;
 
 /// Sunstone connects to its ssh tunnel after this time, in seconds (`src/fireedge/src/server/utils/sshTunnel.js`, 7.0.0 to 7.4.0).
 const CONSOLE_TUNNEL_DELAY: f64 = 1.0;
+
+/// Where a host with `noexec` on the drivers' directory can keep them instead.
+const EXECUTABLE_DIRECTORY: &str = "/opt/one-drivers";
 
 const NEEDS_PACKAGE: &str = "needs the node package of the front-end's release";
 
@@ -43,13 +52,13 @@ pub(super) fn of_probes(
         judge(Check::SshToHosts, &|facts| ssh_to_hosts(facts, target)),
         judge(Check::Migration, &|facts| migration(facts, target)),
         judge(Check::MonitoringTcp, &|facts| {
-            monitoring(facts.get("monitoring-tcp"), "TCP", front_end)
+            let path = monitoring(facts.get("monitoring-tcp"), "TCP", front_end);
+            clock(facts)
+                .filter(|_| path.result == Outcome::Ok)
+                .unwrap_or(path)
         }),
-        judge(Check::MonitoringUdp, &|facts| match facts.get("monitoring-udp") {
-            Ok(_) if !front_end.logs_messages => {
-                skipped("needs monitord's log with LOG/DEBUG_LEVEL 2 or more")
-            }
-            fact => monitoring(fact, "UDP", front_end),
+        judge(Check::MonitoringUdp, &|facts| {
+            monitoring_udp(facts, target, front_end)
         }),
         judge(Check::Onegate, &|facts| onegate(facts, front_end)),
     ]
@@ -69,7 +78,7 @@ pub(crate) fn of_member(
             verdicts.push((Check::Version, version(facts, &host.name, &front_end.release)));
         }
         // monitord is about to copy them to a new host.
-        if host.state != HostState::Init {
+        if host.state != HostState::Init || facts.failure("use").is_some() {
             verdicts.push((Check::Remotes, remotes(facts, &host.name, front_end)));
         }
         if has_libvirt {
@@ -85,50 +94,8 @@ pub(crate) fn of_member(
     verdicts
 }
 
-/// Only for a host that oned wrongly takes for monitored.
-pub(super) fn of_agent(facts: &Facts, host: &Host) -> Option<Verdict> {
-    let problem = facts
-        .failure("agent")
-        .filter(|_| matches!(host.state, HostState::Monitored | HostState::Disabled))?;
-    Some(failed(
-        format!("its monitoring agent {problem}"),
-        "the front-end restarts it; if this lasts, see `onepod logs oned`",
-    ))
-}
-
-pub(super) fn of_other_manager(manager: &str, name: &str) -> Verdict {
-    failed(
-        format!("another installation manages it: {manager}"),
-        format!("to manage it here, run `onepod host take-over {name}`"),
-    )
-}
-
-pub(crate) fn without_data() -> Verdict {
-    Verdict {
-        result: Outcome::Warning,
-        ..failed(
-            "no monitoring data since oned's start",
-            "if this lasts for minutes, see the check monitoring-udp",
-        )
-    }
-}
-
-pub(super) fn of_state(host: &Host, reason: impl FnOnce() -> String) -> Verdict {
-    let retry = format!(
-        "correct the cause; `onepod host add {}` then retries at once",
-        host.name
-    );
-    match host.state {
-        HostState::Monitored => ok("monitored"),
-        HostState::Disabled => skipped("disabled by an operator"),
-        HostState::Offline => skipped("set offline by an operator"),
-        HostState::Init => failed(format!("no monitoring data yet: {}", reason()), retry),
-        HostState::Error => failed(format!("error: {}", reason()), retry),
-    }
-}
-
 /// Why ssh has failed, by OpenSSH's messages.
-pub(super) enum SshFailure {
+pub(crate) enum SshFailure {
     HostKey,
     Login,
     Name,
@@ -138,14 +105,14 @@ pub(super) enum SshFailure {
 }
 
 impl SshFailure {
-    pub(super) fn of(output: &str) -> Self {
+    pub(crate) fn of(output: &str) -> Self {
         if output.contains("Host key verification failed") {
             Self::HostKey
         } else if output.contains("Permission denied (") {
             Self::Login
         } else if output.contains("Could not resolve") {
             Self::Name
-        } else if is_silence(output) {
+        } else if !Answer::of(output).is_life() {
             Self::Silence
         } else {
             Self::Connection
@@ -162,13 +129,15 @@ pub(super) fn login(error: Option<&str>, name: &str) -> Verdict {
             return failed(
                 "the host key has changed",
                 format!(
-                    "if the host was reinstalled, run {}, or correct ssh.knownHosts",
-                    FORGET_HOST_KEY.fill(&[&name])
+                    "if the host was reinstalled, run `onepod host forget-key {name}`, or correct ssh.knownHosts"
                 ),
             );
         }
         SshFailure::HostKey => "add the host's key to ssh.knownHosts".to_owned(),
-        SshFailure::Login => join(name),
+        SshFailure::Login => format!(
+            "{}, and let oneadmin in if the host's sshd has AllowUsers, AllowGroups or other limits: `journalctl _COMM=sshd _COMM=sshd-session` there has its reason",
+            join(name)
+        ),
         SshFailure::Name => {
             "use the host's address, or add its name to your DNS or to hostAliases".to_owned()
         }
@@ -246,6 +215,9 @@ fn version(facts: &Facts, name: &str, release: &str) -> Verdict {
 fn remotes(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict {
     let Err(directories) = facts.get("remotes") else {
         let directory = front_end.directories.drivers();
+        if let Some(error) = facts.failure("use") {
+            return unusable(error, directory);
+        }
         return match facts.failure("drivers") {
             None => ok(directory),
             Some(_) if facts.is_package_too_old() => skipped(NEEDS_PACKAGE),
@@ -266,9 +238,48 @@ fn remotes(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict {
     )
 }
 
+/// `error` is that of `usable` in `state.sh`.
+fn unusable(error: &str, drivers: &str) -> Verdict {
+    if let Some(rest) = error.strip_prefix("run ") {
+        let own = EXECUTABLE_DIRECTORY;
+        let remedy = if rest.ends_with("noexec") {
+            format!(
+                "mount a directory that allows programs there: run `install -d -o oneadmin -g oneadmin {own} && \
+                 echo {own} {drivers} none bind,X-mount.mkdir >>/etc/fstab && mount {drivers}` on the host"
+            )
+        } else {
+            "repeat the check, because the drivers may just have been replaced. If it lasts, let oneadmin run programs there, \
+             also in SELinux or fapolicyd"
+                .to_owned()
+        };
+        return failed(
+            format!("the drivers in {drivers} cannot run, like any program in {rest}"),
+            remedy,
+        );
+    }
+    failed(
+        format!(
+            "the drivers cannot write to {}",
+            error
+                .strip_prefix("write ")
+                .unwrap_or(&format!("{drivers}: {error}"))
+        ),
+        "make room in that file system on the host, and let oneadmin write to it",
+    )
+}
+
 fn libvirt(facts: &Facts, name: &str) -> Verdict {
     match facts.get("libvirt") {
-        Ok(_) => ok("qemu:///system"),
+        Ok(_) => match facts.get("weak-locks") {
+            Ok("") | Err(_) => ok("qemu:///system"),
+            Ok(datastores) => Verdict {
+                result: Outcome::Warning,
+                ..failed(
+                    format!("QEMU's locks may not keep a second host from writing to a disk in {datastores}"),
+                    "mount that with vers=4.2, and without nolock or local_lock: see docs/dead-hosts.md#locks-on-nfs",
+                )
+            },
+        },
         Err(error) => failed(
             error,
             format!(
@@ -290,139 +301,12 @@ fn virtualization(facts: &Facts, driver: Driver) -> Verdict {
     }
 }
 
-fn ssh_to_front_end(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict {
-    match (facts.get("ssh-to-front-end"), &front_end.ssh) {
-        (Ok(_), _) => ok(&front_end.hostname),
-        (Err(error), None) => failed(error, NO_ADDRESS),
-        (Err(OTHER_FRONT_END), Some((address, port))) => failed(
-            OTHER_FRONT_END,
-            format!(
-                "stop that front-end, or lead TCP port {port} of {address} to this one. Until then, disks stay on the host"
-            ),
-        ),
-        (Err(error), Some((address, port))) => match SshFailure::of(error) {
-            SshFailure::Silence | SshFailure::Connection => {
-                let path = allow(&format!("TCP port {port} of {address}"));
-                failed(
-                    error,
-                    format!("{path}. A host that is not registered also needs the current join script"),
-                )
-            }
-            SshFailure::Login => failed(
-                error,
-                format!("allow agent forwarding in the host's sshd, and {}", join(name)),
-            ),
-            SshFailure::HostKey | SshFailure::Name => failed(error, join(name)),
-        },
-    }
-}
-
-fn ssh_to_hosts(facts: &Facts, target: &Target) -> Verdict {
-    if target.peers.is_empty() {
-        return skipped("its cluster has no other monitored host");
-    }
-    for peer in &target.peers {
-        for (probe, from, to) in [("to", &target.name, peer), ("from", peer, &target.name)] {
-            let Err(error) = facts.get(&format!("{probe} {peer}")) else {
-                continue;
-            };
-            let remedy = match SshFailure::of(error) {
-                SshFailure::HostKey => {
-                    format!("if {to} was reinstalled, run `ssh-keygen -R {to}` as oneadmin on {from}")
-                }
-                SshFailure::Login => {
-                    format!(
-                        "allow agent forwarding in the sshd of {from}, and {}",
-                        join(&to.0)
-                    )
-                }
-                SshFailure::Name => format!("add {to} to your DNS, or to /etc/hosts on {from}"),
-                SshFailure::Silence | SshFailure::Connection => {
-                    format!("allow TCP port 22 from {from} to {to}")
-                }
-            };
-            return failed(format!("from {from} to {to}: {error}"), remedy);
-        }
-    }
-    let peers: Vec<String> = target.peers.iter().map(ToString::to_string).collect();
-    ok(format!("to and from {}", peers.join(", ")))
-}
-
-fn migration(facts: &Facts, target: &Target) -> Verdict {
-    let logins = ssh_to_hosts(facts, target);
-    match logins.result {
-        Outcome::Failed => return skipped("needs ssh-to-hosts"),
-        Outcome::Skipped => return logins,
-        Outcome::Ok | Outcome::Warning => {}
-    }
-    let mut verdict = ok(format!("ports and names, {}", logins.detail));
-    for peer in &target.peers {
-        for (probe, from, to) in [("to", &target.name, peer), ("from", peer, &target.name)] {
-            match facts.get(&format!("migration {probe} {peer}")) {
-                Ok(_) => {}
-                Err(error) if error.starts_with("cannot listen") => verdict = skipped(error),
-                Err(error) => {
-                    let remedy = format!(
-                        "allow TCP ports 49152 to 49215 from {from} to {to}, and let {from} resolve what `virsh hostname` prints on {to}"
-                    );
-                    return failed(format!("from {from} to {to}: {error}"), remedy);
-                }
-            }
-        }
-    }
-    verdict
-}
-
-fn monitoring(fact: Result<&str, &str>, protocol: &str, front_end: &FrontEnd) -> Verdict {
-    let is_auto = front_end.monitor_address == "auto";
-    let address = if is_auto {
-        "the source of the ssh connection"
-    } else {
-        &front_end.monitor_address
-    };
-    let path = format!("{protocol} port {} of {address}", front_end.monitor_port);
-    match fact {
-        Ok(_) => ok(path),
-        Err(error) if is_auto => failed(format!("{path}: {error}"), NO_ADDRESS),
-        Err(error) => failed(format!("{path}: {error}"), allow(&path)),
-    }
-}
-
-fn onegate(facts: &Facts, front_end: &FrontEnd) -> Verdict {
-    match (&front_end.onegate, facts.get("onegate")) {
-        (None, _) => skipped("ONEGATE_ENDPOINT names no address for hosts"),
-        (Some(url), Ok(_)) => ok(url.to_string()),
-        (Some(url), Err(error))
-            if front_end.ssh.as_ref().is_some_and(|(address, _)| {
-                url.host()
-                    .is_none_or(|host| host.trim_matches(['[', ']']) != address)
-            }) =>
-        {
-            failed(
-                format!("{url}: {error}"),
-                format!(
-                    "this is not the front-end's address: remove config.oned.ONEGATE_ENDPOINT, or {}",
-                    allow(&url.to_string())
-                ),
-            )
-        }
-        (Some(url), Err(error)) => failed(
-            format!("{url}: {error}"),
-            format!("{}, and see onegate in `onepod status`", allow(&url.to_string())),
-        ),
-    }
-}
-
 fn join(name: &str) -> String {
     format!("run `onepod host join-script | ssh root@{name} sh`")
 }
 
 fn upgrade(name: &str) -> String {
     format!("run `onepod host join-script --upgrade | ssh root@{name} sh`")
-}
-
-fn allow(destination: &str) -> String {
-    format!("let the host reach {destination} in firewalls, the load balancer and networkPolicy.hypervisors")
 }
 
 fn ok(detail: impl Into<String>) -> Verdict {

@@ -7,7 +7,7 @@ use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::text;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::pool::{Member, Members};
 use crate::shell::{Shell, whole_error};
@@ -15,6 +15,7 @@ use crate::shell::{Shell, whole_error};
 pub(crate) const NO_ADDRESS: &str = "it has no attribute FENCE_IP";
 
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(40);
+const SHORT_TIMEOUT: Duration = Duration::from_secs(15);
 const POWER_OFF_TIME: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -85,6 +86,12 @@ impl<C: Chassis> Bmc<C> {
             Some("off") => Ok(Power::Off),
             _ => fail("its BMC reports no power state"),
         }
+    }
+
+    /// For a caller that has other work, and asks again soon.
+    pub(crate) async fn power_soon(&mut self) -> Result<Power, BoxError> {
+        let power = timeout(SHORT_TIMEOUT, self.power()).await;
+        power.map_err(|_| format!("the BMC has not answered within {} s", SHORT_TIMEOUT.as_secs()))?
     }
 
     /// Only the state counts. A BMC accepts the command before it acts, may refuse it without power, and can lose its link with the

@@ -98,6 +98,18 @@ async fn close_window(ids: &[i32], client: &Client, paths: &Paths) -> Result<(),
 
 /// Continues an interrupted move. Neither of its two steps changes a disk, and libvirt starts no second domain with the same name.
 pub(super) async fn resume(guest: &Guest, client: &Client, tools: &Tools) -> Result<(), BoxError> {
+    let has_booted =
+        has_domain(guest.history(0, "HOSTNAME"), guest.id, tools).await? && guest.state() == LcmState::Boot;
+    tracing::info!("fencing: continuing the interrupted move of VM {}", guest.id);
+    let recovery = if has_booted {
+        Recovery::Success
+    } else {
+        Recovery::Retry
+    };
+    Ok(client.vm_recover(guest.id, recovery).await?)
+}
+
+pub(super) async fn has_domain(host: &str, id: i32, tools: &Tools) -> Result<bool, BoxError> {
     let list = [
         "virsh",
         "--readonly",
@@ -106,16 +118,6 @@ pub(super) async fn resume(guest: &Guest, client: &Client, tools: &Tools) -> Res
         "list",
         "--name",
     ];
-    let domains = Shell::new(tools, TIMEOUT)
-        .output(Some(guest.history(0, "HOSTNAME")), &list, "")
-        .await?;
-    let has_booted =
-        guest.state() == LcmState::Boot && domains.lines().any(|name| name == format!("one-{}", guest.id));
-    tracing::info!("fencing: continuing the interrupted move of VM {}", guest.id);
-    let recovery = if has_booted {
-        Recovery::Success
-    } else {
-        Recovery::Retry
-    };
-    Ok(client.vm_recover(guest.id, recovery).await?)
+    let domains = Shell::new(tools, TIMEOUT).output(Some(host), &list, "").await?;
+    Ok(domains.lines().any(|name| name == format!("one-{id}")))
 }

@@ -13,6 +13,8 @@ use onepod_status::{ObjectKind, OperationView};
 use super::requirements;
 use crate::pool::Member;
 
+pub(crate) const NONE_LEFT: &str = "no guest is left to move";
+
 pub(super) struct Guests {
     pub(super) resident: Vec<Guest>,
     /// Those whose way from the dead host to another one was cut off with an earlier oned.
@@ -110,7 +112,7 @@ impl Guests {
             .map(|(fate, ids)| format!("VM {} {fate}", format::list(ids)))
             .collect();
         if parts.is_empty() {
-            "no guest is left to move".to_owned()
+            NONE_LEFT.to_owned()
         } else {
             format!("it has {}", parts.join("; "))
         }
@@ -148,7 +150,19 @@ impl Guest {
         self.obstacle().is_none() && !(self.state() == Unknown && self.vm.text_at("RESCHED") == "1")
     }
 
-    fn is_locked(&self) -> bool {
+    /// The ids of the disks that no other guest may have open.
+    pub(super) fn exclusive_disks(&self) -> impl Iterator<Item = u32> {
+        let is_shared = |disk: &Element| {
+            let mut flags = ["READONLY", "SHAREABLE"].iter();
+            flags.any(|flag| disk.text_at(flag).eq_ignore_ascii_case("YES"))
+        };
+        let attributes = self.vm.children_at("TEMPLATE").iter();
+        attributes
+            .filter(move |attribute| attribute.name == "DISK" && !is_shared(attribute))
+            .filter_map(|disk| disk.text_at("DISK_ID").parse().ok())
+    }
+
+    pub(super) fn is_locked(&self) -> bool {
         self.vm.find("LOCK").is_some()
     }
 

@@ -51,15 +51,6 @@ impl Hook {
         (self.name == NAME || self.program == COMMAND) && !self.is_replaced()
     }
 
-    /// Whether it recreates or deletes the guests.
-    pub(super) fn needs_no_disks(&self) -> bool {
-        self.arguments.split_whitespace().any(|word| {
-            ["-r", "-d", "--r", "--d", "-fr", "-fd"]
-                .iter()
-                .any(|start| word.starts_with(start))
-        })
-    }
-
     /// `None` unless it is our hook, and only migrates.
     pub(super) fn pause(&self) -> Option<u32> {
         let (mut pause, mut migrates) = (DEFAULT_PAUSE, false);

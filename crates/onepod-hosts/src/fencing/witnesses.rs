@@ -4,25 +4,44 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt as _, stream};
-use onepod_os::error::{BoxError, fail};
-use onepod_os::paths::Paths;
-use onepod_os::process::tool::Tools;
 use rand::seq::SliceRandom as _;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 
+use super::Fencer;
+use super::knock::{self, Answer, Knock};
+use crate::guard::REAL_SSH;
 use crate::pool::{Member, Members};
-use crate::shell::{CONNECT_TIMEOUT, SSH_OPTIONS, Shell, printable, whole_error};
+use crate::shell::{CONNECT_TIMEOUT, SSH_OPTIONS, Shell};
+
+pub(crate) const FRONT_END: &str = "the front-end";
 
 /// The witnesses of each look during the wait. The majority is asked before the power goes.
 const SAMPLE: usize = 3;
 const AT_A_TIME: usize = 64;
-/// ssh's own timeout applies to each address of a name, and not to a resolver that has died with the host.
+/// In a check, each host has this many witnesses, and is a witness as often. All pairs of a large cluster would take hours.
+const REHEARSING: usize = 8;
+/// Longer than `knock.sh` waits for a resolver and for a login.
 const TIMEOUT: Duration = Duration::from_mins(1);
 /// With enough answers, a slower witness still has this long from the start to object.
 const OBJECTION_TIME: Duration = CONNECT_TIMEOUT.saturating_add(Duration::from_secs(2));
 
-/// Runs on a witness, with the arguments of its ssh.
-const ASK: &str = r#"answer=$(LC_ALL=C timeout 40 ssh -n "$@" 'echo it logs in' 2>&1 | head -c 500 | tr -s '\r\n' ' '); printf '\nonepod:%s\n' "$answer""#;
+/// Bounds the questions about all hosts together, each of which is an ssh client. A gap in the network makes all hosts suspect at once.
+pub(crate) struct Questions(Semaphore);
+
+impl Default for Questions {
+    /// The largest poll leaves room for the looks at other hosts.
+    fn default() -> Self {
+        Self(Semaphore::new(AT_A_TIME + 4 * (SAMPLE + 1)))
+    }
+}
+
+impl Questions {
+    /// A poll waits for all its turns before it begins, so that each witness has the same time to object.
+    async fn turns(&self, count: usize) -> Option<SemaphorePermit<'_>> {
+        self.0.acquire_many(count.try_into().ok()?).await.ok()
+    }
+}
 
 /// The front-end's last contact with a host. The best witness comes first.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +63,9 @@ pub(crate) enum Doubt {
     /// Without a majority, a front-end on the small side of a partition would power the large side off.
     #[error("the front-end reaches {reached} of the cluster's other hosts, and needs {needed}")]
     NoMajority { reached: usize, needed: usize },
+    /// Each witness has abstained.
+    #[error("no witness confirms its silence: {0}")]
+    NoConfirmation(String),
     #[error("it was powered on again")]
     PoweredOn,
 }
@@ -52,18 +74,20 @@ impl Doubt {
     pub(crate) fn heard(witness: &str, answer: &str) -> Self {
         Self::Heard {
             witness: witness.to_owned(),
-            answer: printable(answer.lines().next_back().unwrap_or("its login hangs")),
+            answer: answer.to_owned(),
         }
+    }
+
+    pub(crate) fn is_sign_of_life(&self) -> bool {
+        matches!(self, Self::Heard { .. } | Self::PoweredOn)
     }
 }
 
-/// A refused connection, a late greeting and a refused login come from a running kernel, whose guests run too.
-pub(crate) fn is_silence(output_of_ssh: &str) -> bool {
-    let last = output_of_ssh.trim().lines().next_back().unwrap_or_default();
-    last.contains("ssh: connect to host ")
-        && [": Connection timed out", ": No route to host"]
-            .iter()
-            .any(|end| last.ends_with(end))
+/// A silence that is confirmed.
+#[derive(Debug, Default)]
+pub(crate) struct Testimony {
+    /// Names the first witness that could not try, with the remedy.
+    pub(crate) abstention: Option<String>,
 }
 
 pub(crate) struct Witnesses<'a> {
@@ -71,30 +95,22 @@ pub(crate) struct Witnesses<'a> {
     /// Those that may answer, the best first.
     candidates: Vec<&'a str>,
     majority: usize,
-    paths: &'a Paths,
-    tools: &'a Tools,
+    fencer: &'a Fencer<'a>,
 }
 
 impl<'a> Witnesses<'a> {
-    pub(crate) fn of(
-        member: &'a Member,
-        members: &'a Members,
-        contacts: &BTreeMap<i32, Contact>,
-        paths: &'a Paths,
-        tools: &'a Tools,
-    ) -> Self {
-        let (candidates, majority) = electorate(member, members, contacts);
+    pub(crate) fn of(member: &'a Member, members: &'a Members, fencer: &'a Fencer<'a>) -> Self {
+        let (candidates, majority) = electorate(member, members, &fencer.contacts);
         Self {
             name: &member.host.name,
             candidates,
             majority,
-            paths,
-            tools,
+            fencer,
         }
     }
 
     /// Asks a few, if a majority seems to be in reach.
-    pub(crate) async fn sample(&self) -> Result<(), Doubt> {
+    pub(crate) async fn sample(&self) -> Result<Testimony, Doubt> {
         self.poll(SAMPLE, self.majority.min(SAMPLE - 1)).await
     }
 
@@ -102,42 +118,48 @@ impl<'a> Witnesses<'a> {
         tokio::try_join!(self.confirm_own_silence(), self.poll(AT_A_TIME, self.majority)).map(drop)
     }
 
+    /// Like a witness, a front-end that cannot try has no objection.
     pub(crate) async fn confirm_own_silence(&self) -> Result<(), Doubt> {
-        let login = Shell::new(self.tools, TIMEOUT)
-            .output(Some(self.name), &["true"], "")
-            .await;
-        let answer = login.map_or_else(|error| whole_error(&error), |_| "it logs in".to_owned());
-        if is_silence(&answer) {
-            Ok(())
-        } else {
-            Err(Doubt::heard("the front-end", &answer))
+        match self.own_answer().await {
+            Answer::Life(words) => Err(Doubt::heard(FRONT_END, &words)),
+            Answer::Silence(_) | Answer::Untried(_) => Ok(()),
         }
     }
 
-    /// A witness that never reaches the host proves nothing. Only the next host by name is asked, so that a check of all hosts tries
-    /// each of them once as a witness and once as a target.
-    pub(crate) async fn confirm_contact(&self) -> Result<(), BoxError> {
-        let next = self
-            .candidates
-            .iter()
-            .min_by_key(|name| (**name < self.name, **name));
-        match self
-            .ask(next.ok_or("its cluster has no other running host, which fencing needs as a witness")?)
-            .await
-        {
-            (witness, None) => fail(format!(
-                "the front-end cannot log in to its witness {witness}. Set a dead host offline"
-            )),
-            (witness, Some(answer))
-                if answer.contains("connect to host ") || answer.contains("Could not resolve") =>
-            {
-                fail(format!("{witness} does not reach it: {answer}"))
+    pub(crate) async fn own_answer(&self) -> Answer {
+        let _turn = self.fencer.questions.turns(1).await;
+        let knock = self.knock(None).await;
+        knock.map_or_else(|| Answer::of(""), |knock| knock.answer())
+    }
+
+    /// Asks about a living host as about a dead one. Returns the warnings, or why its death would not be seen.
+    pub(crate) async fn rehearse(&self) -> Result<Vec<String>, String> {
+        let mut witnesses = self.candidates.clone();
+        if witnesses.is_empty() {
+            return Err("its cluster has no other running host, which fencing needs as a witness".to_owned());
+        }
+        witnesses.sort_by_key(|name| (*name < self.name, *name));
+        witnesses.truncate(REHEARSING);
+        let (mut warnings, mut problems) = (Vec::new(), Vec::new());
+        // One after the other, because sshd drops logins when more than ten are in progress.
+        for witness in [None].into_iter().chain(witnesses.into_iter().map(Some)) {
+            let asker = witness.unwrap_or(FRONT_END);
+            match self.knock(witness).await.map(|knock| knock.expect_contact(asker)) {
+                Some(Ok(warning)) => warnings.extend(warning),
+                Some(Err(problem)) => problems.push(problem),
+                None => problems.push(format!(
+                    "the front-end cannot log in to its witness {asker}. Set a dead host offline"
+                )),
             }
-            _ => Ok(()),
+        }
+        if problems.is_empty() {
+            Ok(warnings)
+        } else {
+            Err(problems.join("; "))
         }
     }
 
-    async fn poll(&self, at_a_time: usize, needed: usize) -> Result<(), Doubt> {
+    async fn poll(&self, at_a_time: usize, needed: usize) -> Result<Testimony, Doubt> {
         if self.candidates.len() < self.majority {
             return Err(Doubt::NoMajority {
                 reached: self.candidates.len(),
@@ -146,26 +168,27 @@ impl<'a> Witnesses<'a> {
         }
         let asked = self.candidates.iter().take((2 * needed).max(at_a_time));
         let questions: Vec<_> = asked.map(|witness| self.ask(witness)).collect();
+        let _turns = self.fencer.questions.turns(at_a_time.min(questions.len())).await;
         count(stream::iter(questions).buffer_unordered(at_a_time), needed).await
     }
 
-    /// The witness with the output of its own ssh, unless the witness is out of reach or obeys another installation.
-    async fn ask(&self, witness: &'a str) -> (&'a str, Option<String>) {
-        let words = [&["sh", "-c", ASK, "sh"][..], &SSH_OPTIONS, &["--", self.name]].concat();
-        let output = Shell::new(self.tools, TIMEOUT)
+    async fn ask(&self, witness: &'a str) -> (&'a str, Option<Answer>) {
+        let knock = self.knock(Some(witness)).await;
+        (witness, knock.map(|knock| knock.answer()))
+    }
+
+    /// On the front-end, or on a witness. `None` if that is out of reach, or obeys another installation.
+    async fn knock(&self, witness: Option<&str>) -> Option<Knock> {
+        let ssh = witness.map_or(REAL_SSH, |_| "ssh");
+        let words = [
+            &["sh", "-c", knock::SCRIPT, "sh", ssh, self.name][..],
+            &SSH_OPTIONS,
+        ]
+        .concat();
+        let shell = Shell::new(self.fencer.tools, TIMEOUT)
             .guarded()
-            .with_agent(self.paths)
-            .output(Some(witness), &words, "")
-            .await
-            .unwrap_or_default();
-        (
-            witness,
-            output
-                .lines()
-                .rev()
-                .find_map(|line| line.strip_prefix("onepod:"))
-                .map(printable),
-        )
+            .with_agent(self.fencer.paths);
+        Knock::parse(&shell.output(witness, &words, "").await.ok()?)
     }
 }
 
@@ -195,26 +218,31 @@ fn electorate<'a>(
     (others.into_iter().map(|(_, name)| name).collect(), majority)
 }
 
+/// The majority shows on which side of a partition the front-end is, so a witness that abstains counts for it too.
 async fn count(
-    mut answers: impl Stream<Item = (&str, Option<String>)> + Unpin,
+    mut answers: impl Stream<Item = (&str, Option<Answer>)> + Unpin,
     needed: usize,
-) -> Result<(), Doubt> {
+) -> Result<Testimony, Doubt> {
     let deadline = Instant::now() + OBJECTION_TIME;
-    let mut reached = 0;
+    let (mut reached, mut is_confirmed, mut abstention) = (0, false, None);
     loop {
-        let next = if reached < needed {
+        let next = if reached < needed || !is_confirmed {
             answers.next().await
         } else {
             timeout_at(deadline, answers.next()).await.unwrap_or_default()
         };
         match next {
-            Some((witness, Some(answer))) if !is_silence(&answer) => {
-                return Err(Doubt::heard(witness, &answer));
+            Some((_, None)) => continue,
+            Some((witness, Some(Answer::Life(words)))) => return Err(Doubt::heard(witness, &words)),
+            Some((_, Some(Answer::Silence(_)))) => is_confirmed = true,
+            Some((witness, Some(Answer::Untried(words)))) => {
+                abstention.get_or_insert_with(|| knock::abstention(witness, &words));
             }
-            Some((_, answer)) => reached += usize::from(answer.is_some()),
             None if reached < needed => return Err(Doubt::NoMajority { reached, needed }),
-            None => return Ok(()),
+            None if is_confirmed => return Ok(Testimony { abstention }),
+            None => return Err(Doubt::NoConfirmation(abstention.unwrap_or_default())),
         }
+        reached += 1;
     }
 }
 
@@ -223,9 +251,7 @@ mod tests {
     use super::*;
     use crate::HostState;
 
-    const SILENCE: &str = "ssh: connect to host a port 22: Connection timed out";
-
-    /// Each letter is another host: it confirms, hears the host, is unreachable, waits for ever, is offline, or is powered off.
+    /// Each letter is another host: it confirms, abstains, hears the host, is unreachable, waits for ever, is offline, or is powered off.
     #[tokio::test(start_paused = true)]
     async fn fencing_needs_a_majority_and_no_objection() {
         for (others, expected) in [
@@ -237,6 +263,11 @@ mod tests {
             ("ccuu", "needs 3"),
             ("ccw", "confirmed"),
             ("ccch", "not silent"),
+            ("ca", "confirmed"),
+            ("caa", "confirmed"),
+            ("aa", "no witness confirms"),
+            ("cauu", "needs 3"),
+            ("cah", "not silent"),
         ] {
             let (mut members, mut contacts) = (Members::new(), BTreeMap::new());
             for (id, kind) in (1..).zip(others.chars()) {
@@ -254,28 +285,17 @@ mod tests {
             let (candidates, majority) = electorate(&Member::example(0), &members, &contacts);
             let answers = stream::iter(candidates).map(|name| async move {
                 match name {
-                    "c" => (name, Some(SILENCE.to_owned())),
-                    "h" => (name, Some(SILENCE.replace("timed out", "refused"))),
+                    "c" => (name, Some(Answer::Silence(String::new()))),
+                    "a" => (name, Some(Answer::Untried(String::new()))),
+                    "h" => (name, Some(Answer::Life(String::new()))),
                     "w" => std::future::pending().await,
                     _ => (name, None),
                 }
             });
             let result = count(answers.buffer_unordered(AT_A_TIME), majority)
                 .await
-                .map_or_else(|doubt| doubt.to_string(), |()| "confirmed".to_owned());
+                .map_or_else(|doubt| doubt.to_string(), |_| "confirmed".to_owned());
             assert!(result.contains(expected), "{others}: {result}");
-        }
-    }
-
-    #[test]
-    fn any_sign_of_a_kernel_is_no_silence() {
-        for answer in [
-            "",
-            "Connection timed out during banner exchange",
-            "ssh: Could not resolve hostname a",
-            &format!("{SILENCE} it logs in"),
-        ] {
-            assert!(!is_silence(answer), "{answer}");
         }
     }
 }

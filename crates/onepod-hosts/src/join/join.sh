@@ -105,6 +105,74 @@ configure_ssh() {
       "/etc/ssh/ssh_config, and run this script again"
 }
 
+sshd_setting() { printf '%s\n' "$sshd_settings" | sed -n "s/^$1 //p"; }
+
+# sshd_lists KEYWORD NAME...: whether a pattern of that keyword matches one of the names.
+sshd_lists() (
+  set -f
+  patterns=$(sshd_setting "$1")
+  shift
+  for pattern in $patterns; do
+    # Only sshd knows from where the front-end's logins will come, so USER@HOST counts as far as it admits.
+    case $listing:$pattern in deny:*@*) continue ;; esac
+    for name; do
+      # shellcheck disable=SC2254
+      case $name in ${pattern%@*}) return 0 ;; esac
+    done
+  done
+  return 1
+)
+sshd_denies() { listing=deny; sshd_lists "$@"; }
+sshd_allows() { listing=allow; [ -z "$(sshd_setting "$1")" ] || sshd_lists "$@"; }
+
+# Prints what keeps sshd from letting oneadmin in with a key, and run the drivers' commands.
+# shellcheck disable=SC2086
+login_obstacles() {
+  groups=$(id -Gn oneadmin)
+  sshd_allows allowusers oneadmin || echo "add oneadmin to AllowUsers"
+  sshd_allows allowgroups $groups || echo "add oneadmin to AllowGroups"
+  ! sshd_denies denyusers oneadmin || echo "remove oneadmin from DenyUsers"
+  ! sshd_denies denygroups $groups || echo "remove the groups of oneadmin from DenyGroups"
+  [ "$(sshd_setting pubkeyauthentication)" != no ] || echo "set PubkeyAuthentication yes"
+  sshd_setting authenticationmethods | grep -Eq '(^| )(any|publickey)( |$)' || echo "set AuthenticationMethods publickey"
+  sshd_setting authorizedkeysfile | grep -Eq '\.ssh/authorized_keys( |$)' || [ "$(sshd_setting authorizedkeyscommand)" != none ] ||
+    sshd_has_keys || echo "add .ssh/authorized_keys to AuthorizedKeysFile"
+  [ "$(sshd_setting chrootdirectory)" = none ] || echo "set ChrootDirectory none"
+}
+
+# Whether the site has put one of the front-end's keys into a file of its own.
+sshd_has_keys() {
+  home=$(getent passwd oneadmin | cut -d: -f6)
+  for file in $(sshd_setting authorizedkeysfile | sed "s,%u,oneadmin,g; s,%U,$(id -u oneadmin),g; s,%h,$home,g"); do
+    case $file in /*) ;; *) file=$home/$file ;; esac
+    if printf '%s\n' "$public_keys" | awk 'NF { print $2 }' | grep -qsFf - "$file"; then return 0; fi
+  done
+  return 1
+}
+
+# The same for the logins of this host to the front-end and to other hosts, which use the front-end's agent.
+forwarding_obstacles() {
+  [ "$(sshd_setting disableforwarding)" != yes ] || echo "set DisableForwarding no"
+  [ "$(sshd_setting allowagentforwarding)" != no ] || echo "set AllowAgentForwarding yes"
+}
+
+# Ends the script if oneadmin cannot log in. Warns and fails if that is not known, or if it cannot do all that the drivers need.
+expect_sshd() {
+  # An sshd that a socket starts has not made this directory yet.
+  [ "${format:-}" != deb ] || mkdir -p /run/sshd
+  source=$(getent ahosts "$address" | awk '{ print $1; exit }')
+  sshd_settings=$(sshd -T -C "user=oneadmin,host=$address,addr=${source:-0.0.0.0}" 2>&1) ||
+    { warn "it is not known whether oneadmin can log in, because sshd does not show its settings: $sshd_settings"; return 1; }
+  case $(getent passwd oneadmin) in
+    */nologin | */false) fail "oneadmin cannot log in to this host: run \"usermod --shell /bin/bash oneadmin\", and this script again" ;;
+  esac
+  again="in the settings of sshd, reload it, and run this script again"
+  obstacles=$(login_obstacles | paste -sd, | sed 's/,/, /g')
+  [ -z "$obstacles" ] || fail "oneadmin cannot log in to this host: $obstacles $again"
+  obstacles=$(forwarding_obstacles | paste -sd, | sed 's/,/, /g')
+  [ -z "$obstacles" ] || { warn "this host cannot copy disks or migrate guests: $obstacles for oneadmin $again"; return 1; }
+}
+
 # Also in permissive mode, so that guests still start when the host enforces later.
 configure_selinux() {
   [ "$format" = rpm ] && has selinuxenabled && selinuxenabled || return 0
@@ -205,6 +273,7 @@ join_fully() {
   configure_firewalld
   configure_libvirt
   libvirt_answers || fail "libvirt does not answer oneadmin: see \"journalctl --unit $daemon\", and run this script again. virsh says: $answer"
+  expect_sshd || return 0
   finish "this host is ready for OpenNebula $release, with $daemon"
 }
 
@@ -214,6 +283,8 @@ join_ssh_only() {
     fail "$1, and the user oneadmin does not exist: install $package $release yourself, and run this script again. Nothing was changed"
   configure_ssh
   echo "join: keys and ssh are set up. $package $release, libvirt, SELinux and the firewall are left to you, because $1"
+  # The rest of this host is its administrator's, so an obstacle is only a warning.
+  (expect_sshd) || true
   if libvirt_answers; then
     finish "libvirt answers"
   else

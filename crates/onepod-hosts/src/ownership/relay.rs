@@ -20,6 +20,8 @@ use super::question::{Purpose, Question, Reply};
 use super::record::FrontEndId;
 use super::reports::{Filter, ForeignAgent};
 use super::{Shared, view};
+use crate::check::lag::Periods;
+use crate::sync::look_again;
 
 /// A pod's addresses do not change, but those of a node or of a plain container can.
 const ADDRESS_INTERVAL: Duration = BEAT.saturating_mul(4);
@@ -73,8 +75,25 @@ pub(super) async fn run(shared: Arc<Shared>, monitord: SocketAddr) {
                 Err(_) => {}
             }
         }
+        report_overdue_states(&shared);
         let is_complete = failed.is_subset(&served);
         sleep_until(wakeups::next(if is_complete { ADDRESS_INTERVAL } else { BEAT })).await;
+    }
+}
+
+/// Has the loop compare the guests of these hosts with libvirt.
+fn report_overdue_states(shared: &Shared) {
+    let Ok(configuration) = crate::configuration(&shared.paths.monitord_conf()) else {
+        return;
+    };
+    let time = Periods::of(&configuration).longest_gap_of_states();
+    let mut hosts = Vec::new();
+    shared.heard.send_if_modified(|heard| {
+        hosts = heard.filter.take_overdue(time, Instant::now());
+        false
+    });
+    if !hosts.is_empty() {
+        look_again(&hosts, &shared.paths);
     }
 }
 

@@ -23,6 +23,8 @@ struct Host {
     /// An agent keeps the name that its host had at its start.
     names: BTreeSet<String>,
     last_signed_beacon: Option<Instant>,
+    /// The time of its last report of states, or of its first other report.
+    awaits_states_since: Option<Instant>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,6 +57,9 @@ impl Filter {
             let signs = host
                 .last_signed_beacon
                 .is_some_and(|time| now < time + SIGNED_TIME);
+            if !signs {
+                host.note_report(kind, now);
+            }
             return signs.then_some(ForeignAgent { host: id, name: None });
         }
         let name = word(signature).to_ascii_lowercase();
@@ -68,7 +73,31 @@ impl Filter {
         if kind == "BEACON_HOST" {
             host.last_signed_beacon = Some(now);
         }
+        host.note_report(kind, now);
         None
+    }
+
+    /// The hosts whose agents report, but no states within that time. States alone come by TCP, and leave no trace in the database.
+    pub(super) fn take_overdue(&mut self, time: Duration, now: Instant) -> Vec<i32> {
+        let mut ids = Vec::new();
+        for (id, host) in &mut self.hosts {
+            if host
+                .awaits_states_since
+                .take_if(|since| now >= *since + time)
+                .is_some()
+            {
+                ids.push(*id);
+            }
+        }
+        ids
+    }
+}
+
+impl Host {
+    fn note_report(&mut self, kind: &str, now: Instant) {
+        if kind == "STATE_VM" || self.awaits_states_since.is_none() {
+            self.awaits_states_since = Some(now);
+        }
     }
 }
 
@@ -78,6 +107,28 @@ mod tests {
 
     const STATE: &str = "STATE_VM SUCCESS 0 1799000000 eNoDAAAAAAE=";
     const BEACON: &str = "BEACON_HOST SUCCESS 0 1799000000 eNoDAAAAAAE=";
+
+    #[test]
+    fn states_that_stop_are_named_once_in_each_period() {
+        let (mut filter, start) = (Filter::default(), Instant::now());
+        filter.learn([(0, "kvm-1"), (1, "without-agent")].into_iter());
+        for (seconds, message, overdue) in [
+            (0, BEACON, &[][..]),
+            (180, STATE, &[]),
+            (360, BEACON, &[]),
+            (390, BEACON, &[0]),
+            (420, BEACON, &[]),
+            (630, BEACON, &[0]),
+        ] {
+            let now = start + Duration::from_secs(seconds);
+            assert_eq!(filter.foreign_agent(message.as_bytes(), now), None);
+            assert_eq!(
+                filter.take_overdue(Duration::from_secs(195), now),
+                overdue,
+                "after {seconds} s"
+            );
+        }
+    }
 
     #[test]
     fn only_the_agent_of_the_own_host_is_heard() {

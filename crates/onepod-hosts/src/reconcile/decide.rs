@@ -31,6 +31,14 @@ const START_TIME: Duration = Duration::from_secs(30);
 /// A restart can fire the user's hooks. After so many, only monitord goes on trying.
 const MAX_RESTARTS: u32 = 5;
 
+/// The repairs of a lag, each once. An agent whose clock was set back takes its last report of all states for a future one, also
+/// after its restart.
+const LAG_REPAIRS: [Repair; 3] = [Repair::ForgetStates, Repair::RestartAgent, Repair::ForgetStates];
+/// Between two of them, and between two looks at a host that may lag.
+const LAG_PAUSE: Duration = Duration::from_secs(15);
+/// A lag that is back sooner after a restart is the same one: a new agent delivers its first report through ssh.
+const MIN_RECOVERY: Duration = Duration::from_mins(5);
+
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Situation {
     pub(super) state: HostState,
@@ -39,6 +47,8 @@ pub(super) struct Situation {
     pub(super) may_repair: bool,
     /// `None` if it cannot be fenced.
     pub(super) silence: Option<Silence>,
+    /// For how long a guest's monitoring data count as fresh.
+    pub(super) data_lifetime: Duration,
     /// The number of all hosts.
     pub(super) hosts: u32,
 }
@@ -70,6 +80,12 @@ pub(super) struct Drift {
     /// By `SKIP_CHECKS`.
     pub(super) is_agent_exempt: bool,
     pub(super) has_failed_check: bool,
+    pub(super) cannot_run_drivers: bool,
+    /// OpenNebula is behind some guest, which is usual for a moment.
+    pub(super) may_lag: bool,
+    /// These two have lasted longer than the agent's reports take.
+    pub(super) has_wrong_states: bool,
+    pub(super) has_old_data: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,6 +94,7 @@ pub(super) enum Repair {
     RestartAgent,
     SetRoute,
     RequestData,
+    ForgetStates,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,6 +110,7 @@ pub(super) enum Action {
 
 /// What earlier looks have shown. Losing it only delays actions, or repeats a harmless one.
 #[derive(Debug, Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Memory {
     first_look: Option<Instant>,
     last_look: Option<Instant>,
@@ -105,6 +123,9 @@ pub(super) struct Memory {
     troubled_looks: u32,
     had_login: bool,
     has_answered_in_error: bool,
+    /// How many of [`LAG_REPAIRS`] are used up, and when the last one was.
+    lag_repairs: Option<(usize, Instant)>,
+    may_have_lagged: bool,
 }
 
 /// Returns the action, the pause after it, and the new memory.
@@ -144,10 +165,18 @@ pub(super) fn decide(situation: &Situation, mut memory: Memory, now: Instant) ->
         (Observation::Unconfirmed, Some(_)) => (Action::Repair(Vec::new()), FENCING_PAUSE),
         (Observation::LoggedIn(drift), _) => {
             let repairs = repairs(situation, drift, &mut memory, now);
-            let is_healthy = repairs.is_empty() && !drift.has_failed_check && is_monitored(situation.state);
-            let pause = if is_healthy {
+            let is_healthy = repairs.is_empty() && !drift.has_failed_check && situation.state.is_monitored();
+            let pause = if drift.may_lag && is_healthy {
+                LAG_PAUSE
+            } else if is_healthy {
                 memory.troubled_looks = 0;
                 rest(situation)
+            } else if drift.may_lag
+                && memory
+                    .lag_repairs
+                    .is_some_and(|(_, last)| now < last + MIN_RECOVERY)
+            {
+                LAG_PAUSE
             } else {
                 back_off(situation, &mut memory, now)
             };
@@ -162,7 +191,7 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
     if !situation.may_repair || situation.state == HostState::Offline {
         return Vec::new();
     }
-    let needs_restart = drift.has_wrong_agent || !is_monitored(situation.state);
+    let needs_restart = drift.has_wrong_agent || !situation.state.is_monitored();
     match situation.state {
         HostState::Init => memory.starting_since = memory.starting_since.or(Some(now)),
         HostState::Error if memory.restarts == 0 => memory.starting_since = None,
@@ -190,13 +219,36 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
         memory.restarts += 1;
         memory.starting_since = Some(now);
     }
+    let can_catch_up = may_monitor && !needs_restart && !drift.is_libvirt_down && !drift.cannot_run_drivers;
     let wanted = [
         copies.then_some(Repair::CopyDrivers),
         restarts.then_some(Repair::RestartAgent),
+        can_catch_up
+            .then(|| lag_repair(situation, drift, memory, now))
+            .flatten(),
         drift.has_wrong_route.then_some(Repair::SetRoute),
         (drift.lacks_data && may_monitor && !needs_restart).then_some(Repair::RequestData),
     ];
     wanted.into_iter().flatten().collect()
+}
+
+fn lag_repair(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instant) -> Option<Repair> {
+    let is_new = !std::mem::replace(&mut memory.may_have_lagged, drift.may_lag);
+    let recovery = MIN_RECOVERY.max(2 * situation.data_lifetime);
+    memory
+        .lag_repairs
+        .take_if(|(_, last)| is_new && now >= *last + recovery);
+    let used = match memory.lag_repairs {
+        Some((_, last)) if now < last + LAG_PAUSE => return None,
+        Some((used, _)) => used,
+        None => 0,
+    };
+    let helps =
+        |repair: &Repair| drift.has_wrong_states || (drift.has_old_data && *repair == Repair::RestartAgent);
+    let mut remaining = LAG_REPAIRS.into_iter().enumerate().skip(used);
+    let (index, repair) = remaining.find(|(_, repair)| helps(repair))?;
+    memory.lag_repairs = Some((index + 1, now));
+    Some(repair)
 }
 
 fn back_off(situation: &Situation, memory: &mut Memory, now: Instant) -> Duration {
@@ -224,10 +276,6 @@ fn rest(situation: &Situation) -> Duration {
 /// For a healthy host in a cloud with this number of hosts.
 pub(crate) fn rest_between_looks(hosts: u32) -> Duration {
     MIN_REST.max(REST_PER_HOST * hosts)
-}
-
-fn is_monitored(state: HostState) -> bool {
-    matches!(state, HostState::Monitored | HostState::Disabled)
 }
 
 #[cfg(test)]

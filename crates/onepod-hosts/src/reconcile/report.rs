@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use onepod_os::format;
 use onepod_status::hosts::{FencingState, FencingView, HostProblem, HostsView};
 
 use super::Cloud;
+use super::evacuees::Remarks;
 use crate::HostState;
 use crate::check::{self, Check, Outcome, Verdict};
+use crate::fencing::NONE_LEFT;
 use crate::fencing::witnesses::Contact;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -18,6 +21,8 @@ pub(super) struct HostReport {
     pub(super) verdicts: Vec<(Check, Verdict)>,
     /// With its reason.
     pub(super) fencing: Option<(FencingState, String)>,
+    /// Names a witness that could not try, with the remedy.
+    pub(super) abstention: Option<String>,
     /// Whether the host's state is about to change.
     pub(super) changes_state: bool,
     pub(super) has_copied: bool,
@@ -56,7 +61,12 @@ pub(super) fn are_current(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>) ->
     })
 }
 
-pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>, outdated_guests: &[i32]) -> HostsView {
+pub(super) fn view(
+    cloud: &Cloud,
+    reports: &BTreeMap<i32, HostReport>,
+    evacuees: &Remarks,
+    outdated_guests: &[i32],
+) -> HostsView {
     let mut view = HostsView::default();
     for (id, member) in cloud.members.iter() {
         let report = reports.get(id);
@@ -68,6 +78,21 @@ pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>, outdated_
         {
             verdicts.push((Check::State, check::verdict::without_data()));
         }
+        let mut fencing = report.and_then(|report| report.fencing.clone());
+        match (&mut fencing, evacuees.get(id).map(describe)) {
+            (_, None) => {}
+            (Some((_, reason)), Some(guests)) if reason == NONE_LEFT => *reason = guests,
+            (Some((_, reason)), Some(guests)) => *reason = format!("{reason}; {guests}"),
+            (None, Some(guests)) => verdicts.push((Check::State, check::verdict::of_evacuees(&guests))),
+        }
+        if let Some((_, reason)) = &mut fencing
+            && let Some(abstention) = report.and_then(|report| report.abstention.as_ref())
+        {
+            *reason = format!("{reason}; {abstention}");
+        }
+        if let Some(guests) = cloud.unmonitored.get(id) {
+            verdicts.push((Check::State, check::verdict::of_unmonitored(*id, guests)));
+        }
         view.problems.extend(verdicts.into_iter().map(|(check, verdict)| {
             let mut problem = HostProblem::new(
                 *id,
@@ -78,7 +103,6 @@ pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>, outdated_
             problem.has_failed = verdict.result == Outcome::Failed;
             problem
         }));
-        let fencing = report.and_then(|report| report.fencing.clone());
         view.fencing
             .extend(fencing.map(|(state, reason)| FencingView::new(*id, state, reason)));
         view.monitored += usize::from(member.host.state == HostState::Monitored && !lacks_data);
@@ -88,4 +112,17 @@ pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, HostReport>, outdated_
     view.is_fencing_left_to_hook = cloud.policy.is_left_to_hook;
     view.guests_with_other_onegate = outdated_guests.to_vec();
     view
+}
+
+/// Guests with the same remark share it.
+fn describe(remarks: &BTreeMap<i32, String>) -> String {
+    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for (id, remark) in remarks {
+        groups.entry(remark).or_default().push(id.to_string());
+    }
+    let parts: Vec<String> = groups
+        .iter()
+        .map(|(remark, ids)| format!("VM {} {remark}", format::list(ids)))
+        .collect();
+    parts.join("; ")
 }

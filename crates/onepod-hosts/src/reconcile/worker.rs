@@ -15,10 +15,11 @@ use super::pod::Pod;
 use super::report::HostReport;
 use super::requests::look_again;
 use super::{Cloud, Shared};
+use crate::check::lag::Symptoms;
 use crate::check::{Check, FrontEnd};
 use crate::fencing::policy::Silence;
 use crate::fencing::witnesses::{Contact, Doubt};
-use crate::fencing::{Attempt, Fencer, Resumed};
+use crate::fencing::{Attempt, Resumed, Unfinished};
 use crate::pool::Member;
 use crate::{HostState, repair};
 
@@ -33,6 +34,7 @@ struct Worker<'a> {
     heartbeat_lost: Option<Instant>,
     has_heartbeat: bool,
     resumed: Resumed,
+    symptoms: Symptoms,
 }
 
 /// What must not change unnoticed during a pause.
@@ -66,6 +68,7 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
         heartbeat_lost: None,
         has_heartbeat: false,
         resumed: Resumed::new(),
+        symptoms: Symptoms::default(),
     };
     let mut listings = shared.cloud.subscribe();
     let mut heartbeat = Heartbeat::default();
@@ -114,6 +117,7 @@ impl Worker<'_> {
     async fn step(&mut self, member: &Member, key: &Key, cloud: &Cloud, front_end: &FrontEnd) -> Duration {
         let look = Look {
             shared: self.shared,
+            pod: self.pod,
             cloud,
             front_end,
             member,
@@ -124,7 +128,7 @@ impl Worker<'_> {
             has_heartbeat: self.has_heartbeat,
             last_contact: self.report.contact,
         };
-        let (observation, report) = look.take().await;
+        let (observation, report) = look.take(&mut self.symptoms).await;
         let before = std::mem::replace(&mut self.report, report);
         self.report.log_verdicts(&before, &key.name);
         let status = self.shared.board.status();
@@ -138,11 +142,13 @@ impl Worker<'_> {
             observation,
             may_repair: status.quiesced.is_none() && !is_switched_off && self.shared.leads(self.pod),
             silence: key.silence,
+            data_lifetime: front_end.periods.data_lifetime().unwrap_or_default(),
             hosts: cloud.members.len().try_into().unwrap_or(u32::MAX),
         };
         drop(status);
         let (action, pause, memory) = decide(&situation, self.memory, Instant::now());
         self.memory = memory;
+        let is_attempt = matches!(action, Action::Fence { .. });
         match action {
             Action::Repair(repairs) => self.repair(&repairs, member, front_end).await,
             Action::Wait => {
@@ -151,6 +157,9 @@ impl Worker<'_> {
                     .map(|silence| (FencingState::Waiting, silence.to_string()));
             }
             Action::Fence { not_before } => self.fence(member, not_before, before.contact).await,
+        }
+        if !is_attempt && self.report.contact == Contact::PoweredOff && key.silence.is_some() {
+            self.report_fenced(member, cloud).await;
         }
         // Drivers that still differ after a copy may have been edited on the volume since the last listing.
         if matches!(observation, Observation::LoggedIn(drift) if drift.has_other_drivers) && before.has_copied
@@ -170,6 +179,7 @@ impl Worker<'_> {
                     (Check::State, "has joined, so OpenNebula tries it again now")
                 }
                 Repair::RestartAgent => (Check::State, "gets a new monitoring agent"),
+                Repair::ForgetStates => (Check::State, "was asked for the states of all its guests"),
                 Repair::RequestData => (Check::State, "was asked for monitoring data"),
                 Repair::SetRoute => (
                     Check::SshToFrontEnd,
@@ -211,26 +221,57 @@ impl Worker<'_> {
                 let _restart = self.shared.restart.acquire().await;
                 repair::restart_agent(host.id, &self.shared.log_in().await?, paths).await
             }
+            Repair::ForgetStates => repair::forget_states(host, directory, tools).await,
             Repair::RequestData => repair::request_data(member, front_end, tools).await,
             Repair::SetRoute => repair::set_route(host, front_end, paths, tools).await,
         }
     }
 
+    fn unfinished(&self) -> Unfinished {
+        Unfinished::of(self.shared.board.status().interrupted, &self.resumed)
+    }
+
+    /// A host without power is fenced, whatever would keep an attempt from beginning.
+    async fn report_fenced(&mut self, member: &Member, cloud: &Cloud) {
+        let (_, obstacle) = self.report.fencing.take().unzip();
+        let obstacle = obstacle.unwrap_or_else(|| "its silence is not confirmed".to_owned());
+        let (fencer, unfinished) = (self.shared.fencer(), self.unfinished());
+        let guests = async {
+            let client = self.shared.log_in().await?;
+            fencer
+                .describe_fenced(member, &cloud.members, &unfinished, &obstacle, &client)
+                .await
+        };
+        let reason = guests
+            .await
+            .unwrap_or_else(|error| format!("its guests cannot be read: {error}"));
+        self.report.fencing = Some((FencingState::Fenced, reason));
+    }
+
     async fn fence(&mut self, member: &Member, not_before: Instant, before: Contact) {
         let (shared, pod) = (self.shared, self.pod);
+        // A BMC that shares the host's network port can take half a minute to confirm.
+        let powering_off = HostReport {
+            fencing: Some((
+                FencingState::PoweringOff,
+                "its BMC has the command, and has not confirmed it yet".to_owned(),
+            )),
+            ..self.report.clone()
+        };
         let attempt = Attempt {
             host: member.host.id,
             not_before,
             was_off: before == Contact::PoweredOff,
             silent_since: self.memory.silent_since.unwrap_or(not_before),
-            interrupted: shared.board.status().interrupted,
+            unfinished: self.unfinished(),
             is_in_charge: &|| shared.leads(pod),
+            announce_power_off: &|| {
+                shared
+                    .reports
+                    .send_modify(|reports| drop(reports.insert(member.host.id, powering_off.clone())));
+            },
         };
-        let fencer = Fencer {
-            paths: &shared.paths,
-            tools: &shared.tools,
-            contacts: shared.contacts(),
-        };
+        let fencer = shared.fencer();
         let outcome = async {
             fencer
                 .fence(&attempt, &mut self.resumed, &shared.log_in().await?)

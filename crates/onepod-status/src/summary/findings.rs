@@ -305,7 +305,7 @@ fn objects(inventory: &Inventory, fenced_hosts: usize) -> Vec<Finding> {
         Critical.counted(
             vms.failed,
             "VM",
-            "failed. Run `onevm list`, and `onevm show ID` for the error.",
+            "failed. Run `onevm list`, and `onevm show ID` for the error. Without one, see docs/logs.md#logs-of-virtual-machines.",
         ),
         Critical.counted(vms.unknown, "VM", "in an unknown state. Run `onepod host check`."),
         Warning.counted(

@@ -17,6 +17,7 @@ use super::{CommandResult, Failure, advice, cloud, print_verbatim, ssh_key, usag
 mod add;
 mod check;
 mod fencing;
+mod forget_key;
 mod onegate;
 mod take_over;
 
@@ -36,13 +37,15 @@ pub(crate) enum Command {
     Add(add::Args),
     /// Check one host or all, and their connections
     Check(check::Args),
-    /// Ask each host's BMC for its power state, and check that another host can be its witness
+    /// Ask each host's BMC for its power state, and check that the front-end and the witnesses would notice its death
     CheckFencing {
         #[command(flatten)]
         api: Api,
     },
     /// Power a silent host off, for a hook of your own; it moves no guest
     Fence(fencing::Args),
+    /// Accept the new ssh key of a reinstalled host, on the front-end and on all other hosts
+    ForgetKey(forget_key::Args),
     /// Take hosts from another installation, which then stands back; this restarts the front-end
     TakeOver(take_over::Args),
     /// Give the guests with another address for OneGate that of this front-end
@@ -79,6 +82,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Check(args) => check::run(&args, paths).await,
         Command::CheckFencing { api } => fencing::check(&api, paths).await,
         Command::Fence(args) => fencing::fence(&args, paths).await,
+        Command::ForgetKey(args) => forget_key::run(&args, paths).await,
         Command::TakeOver(args) => take_over::run(&args, paths).await,
         Command::UpdateOnegate(args) => onegate::run(&args, paths).await,
     }

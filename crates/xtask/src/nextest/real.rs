@@ -13,6 +13,8 @@ pub(crate) enum Part {
     Faults,
     /// The faults of tenants' input and of hosts
     Hosts,
+    /// The faults of hardened, full and badly connected hosts, and of fencing
+    Sites,
     /// The faults of a federation
     Federation,
     /// The seeded series of tenants in two zones
@@ -45,9 +47,8 @@ impl Part {
     pub(crate) fn tests(self) -> Tests {
         match self {
             Self::Faults => Tests::Faults(FAULTS),
-            Self::Hosts => {
-                Tests::Faults("test(/^(tenants|hosts::dead|hosts::following|hosts::ownership)::/)")
-            }
+            Self::Hosts => Tests::Faults("test(/^(tenants|hosts::following|hosts::ownership)::/)"),
+            Self::Sites => Tests::Faults("test(/^hosts::(dead|sites)::/)"),
             Self::Federation => Tests::Faults("test(/^federation::/) - test(/::series::/)"),
             Self::Isolation => Tests::Faults("test(/^federation::series::/)"),
             Self::Zones => Tests::Scenarios("test(/^federation::/)"),

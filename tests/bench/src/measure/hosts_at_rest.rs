@@ -1,6 +1,7 @@
-//! What the loop costs while all hosts are healthy.
+//! What the loop costs while all hosts are healthy, and after a gap in the network.
 
 use std::fs;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -24,10 +25,18 @@ const WINDOW: Duration = Duration::from_mins(5);
 const BASELINE_WINDOW: Duration = Duration::from_mins(1);
 /// Keeps the work after a start out of the baseline.
 const SETTLING_TIME: Duration = Duration::from_secs(20);
+/// Ends all heartbeats, and is too short for fencing.
+const GAP: Duration = Duration::from_secs(30);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
 const TICKS_PER_SECOND: f64 = 100.0;
 
 const CONFIG: &str = "monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: dummy}}";
 const CLIENT: &str = "Host resting-*\n HostName 127.0.0.1\n Port 2223\n HostKeyAlias resting\n";
+
+const DROP: &str = "add table ip gap; add chain ip gap in { type filter hook input priority 0; }; add rule ip gap in tcp dport 2223 drop";
+
+/// What the loop starts, also around its ssh clients.
+const PROGRAMS: [&str; 6] = ["ssh", "sh", "timeout", "tr", "tail", "ipmitool"];
 
 /// The sshd of all hosts. Its parent adopts their sessions (`PR_SET_CHILD_SUBREAPER`), whose time would otherwise count as PID 1's.
 const SERVER: &str = "import ctypes, os
@@ -67,6 +76,23 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             unit: "MiB",
             goal: None,
             lines: vec![line(("for each host", "memory"))],
+        },
+        Table {
+            title: "The ssh clients after a gap in the network".to_owned(),
+            method: format!(
+                "The same {HOSTS} hosts get no packet for {} s. The most clients in two samples a second, until all hosts are at rest again.",
+                GAP.as_secs()
+            ),
+            unit: "clients",
+            goal: None,
+            lines: vec![line(("with the heartbeats", "gap-clients"))],
+        },
+        Table {
+            title: "The memory after a gap in the network".to_owned(),
+            method: "In the same samples, the proportional set size of the loop's ssh clients, shells and ipmitools.".to_owned(),
+            unit: "MiB",
+            goal: None,
+            lines: [("at rest", "memory-at-rest"), ("the most", "gap-memory")].map(line).into(),
         },
     ])
 }
@@ -138,7 +164,44 @@ pub(crate) fn run(args: &Args) -> Result<()> {
         .map(|pid| number(pid, "smaps_rollup", "\nPss:", 0))
         .sum::<Result<f64>>()?;
     figure("memory", kibibytes / 1024.0 / f64::from(HOSTS));
+    figure("memory-at-rest", kibibytes / 1024.0);
+    measure_gap(&front_end)
+}
+
+fn measure_gap(front_end: &Container) -> Result<()> {
+    let (mut most_clients, mut most_kibibytes) = (0.0_f64, 0.0_f64);
+    let mut sample = || {
+        let (clients, kibibytes) = programs_of_the_loop();
+        (most_clients, most_kibibytes) = (most_clients.max(clients), most_kibibytes.max(kibibytes));
+    };
+    process::run(Command::new("nft").arg(DROP))?;
+    let start = Instant::now();
+    while start.elapsed() < GAP {
+        sample();
+        pause(SAMPLE_INTERVAL);
+    }
+    process::run(Command::new("nft").arg("delete table ip gap"))?;
+    wait_for_rest_with(front_end, HOSTS, SAMPLE_INTERVAL, &mut sample)?;
+    figure("gap-clients", most_clients);
+    figure("gap-memory", most_kibibytes / 1024.0);
     Ok(())
+}
+
+/// The number of its ssh clients, and the memory of all its programs in KiB. What runs on a stand-in host does not count.
+fn programs_of_the_loop() -> (f64, f64) {
+    let (mut clients, mut kibibytes) = (0.0, 0.0);
+    for pid in process::pids() {
+        let name = process::name(pid).unwrap_or_default();
+        let environment = || fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
+        if PROGRAMS.contains(&name.as_str())
+            && !String::from_utf8_lossy(&environment()).contains("SSH_CONNECTION=")
+        {
+            clients += f64::from(u8::from(name == "ssh"));
+            // It may have ended meanwhile.
+            kibibytes += number(pid, "smaps_rollup", "\nPss:", 0).unwrap_or_default();
+        }
+    }
+    (clients, kibibytes)
 }
 
 /// Has the loop list the hosts and look at the first ones, as a command does.
@@ -155,28 +218,33 @@ fn look_at(front_end: &Container, hosts: u32) -> Result<()> {
     })
 }
 
-/// The same clients twice in a row are the heartbeats.
 fn wait_for_rest(front_end: &Container, hosts: u32) -> Result<()> {
+    wait_for_rest_with(front_end, hosts, Duration::from_secs(2), &mut || ())
+}
+
+/// The same clients twice in a row are the heartbeats.
+fn wait_for_rest_with(
+    front_end: &Container,
+    hosts: u32,
+    interval: Duration,
+    sample: &mut dyn FnMut(),
+) -> Result<()> {
     let mut last = Vec::new();
-    until_every(
-        Duration::from_secs(2),
-        "hosts at rest",
-        Duration::from_mins(20),
-        || {
-            let view = front_end.status()?["hosts"].take();
-            ensure!(
-                view["compared"] == hosts && view["monitored"] == hosts && view["problems"][0].is_null(),
-                "{view}"
-            );
-            let earlier = std::mem::replace(&mut last, clients().collect());
-            ensure!(
-                earlier == last && last.len() == hosts as usize,
-                "{} ssh clients",
-                last.len()
-            );
-            Ok(())
-        },
-    )
+    until_every(interval, "hosts at rest", Duration::from_mins(20), || {
+        sample();
+        let view = front_end.status()?["hosts"].take();
+        ensure!(
+            view["compared"] == hosts && view["monitored"] == hosts && view["problems"][0].is_null(),
+            "{view}"
+        );
+        let earlier = std::mem::replace(&mut last, clients().collect());
+        ensure!(
+            earlier == last && last.len() == hosts as usize,
+            "{} ssh clients",
+            last.len()
+        );
+        Ok(())
+    })
 }
 
 fn clients() -> impl Iterator<Item = u32> {

@@ -9,6 +9,7 @@ mod dead;
 mod following;
 mod misbehaving;
 mod ownership;
+mod sites;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_secs(30);

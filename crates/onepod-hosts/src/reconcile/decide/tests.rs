@@ -25,7 +25,7 @@ struct Phase {
 }
 
 fn drifts() -> impl Strategy<Value = Drift> {
-    any::<[bool; 9]>().prop_map(|flags| Drift {
+    any::<[bool; 13]>().prop_map(|flags| Drift {
         is_package_too_old: flags[0],
         is_libvirt_down: flags[1],
         has_other_drivers: flags[2],
@@ -35,6 +35,10 @@ fn drifts() -> impl Strategy<Value = Drift> {
         has_failed_check: flags[6],
         lacks_data: flags[7],
         is_agent_exempt: flags[8],
+        cannot_run_drivers: flags[9],
+        may_lag: flags[10] || flags[11] || flags[12],
+        has_wrong_states: flags[11],
+        has_old_data: flags[12],
     })
 }
 
@@ -99,6 +103,7 @@ fn play(history: &[Phase], silence: Option<Silence>) -> Vec<(&Phase, Instant, Ac
             observation,
             may_repair,
             silence,
+            data_lifetime: Duration::from_secs(75),
             hosts: 3,
         };
         let (action, pause, next) = decide(&situation, memory, now);
@@ -163,7 +168,9 @@ proptest! {
             prop_assert!(!(drift.is_package_too_old && (copies || restarts)));
             prop_assert!(!(drift.is_agent_exempt && restarts));
             prop_assert!(!copies || drift.has_other_drivers || drift.has_extra_files);
-            prop_assert!(!restarts || drift.has_wrong_agent || !is_monitored(phase.state));
+            let lags = (drift.has_wrong_states || drift.has_old_data) && !drift.cannot_run_drivers;
+            prop_assert!(!restarts || drift.has_wrong_agent || !phase.state.is_monitored() || lags);
+            prop_assert!(!has(&action, Repair::ForgetStates) || drift.has_wrong_states);
             prop_assert!(!has(&action, Repair::RequestData) || (drift.lacks_data && !drift.has_wrong_agent));
             prop_assert_eq!(has(&action, Repair::SetRoute), drift.has_wrong_route);
         }
@@ -178,4 +185,39 @@ proptest! {
         prop_assert_eq!(&faulty[0].2, &Action::Repair(vec![Repair::CopyDrivers, Repair::RestartAgent]));
         prop_assert_eq!(faulty.iter().filter(|look| has(&look.2, Repair::RestartAgent)).count(), 5);
     }
+}
+
+/// Old data are back a few looks after each restart, which has delivered one report. Later the host recovers, and lags anew.
+#[test]
+fn each_lag_gets_one_restart() {
+    let phase = |drift, looks| Phase {
+        looks,
+        ..lasting(HostState::Monitored, Some(Observation::LoggedIn(drift)))
+    };
+    let suspect = Drift {
+        may_lag: true,
+        ..Drift::default()
+    };
+    let old_data = Drift {
+        has_old_data: true,
+        has_failed_check: true,
+        ..suspect
+    };
+    let wrong_states = Drift {
+        has_wrong_states: true,
+        has_failed_check: true,
+        ..suspect
+    };
+    let mut history = Vec::new();
+    for _ in 0..20 {
+        history.extend([phase(suspect, 3), phase(old_data, 5)]);
+    }
+    history.extend([phase(Drift::default(), 2), phase(wrong_states, 100)]);
+    let mut repairs = Vec::new();
+    for (_, _, action) in play(&history, None) {
+        if let Action::Repair(list) = action {
+            repairs.extend(list);
+        }
+    }
+    assert_eq!(repairs, [&[Repair::RestartAgent][..], &LAG_REPAIRS].concat());
 }

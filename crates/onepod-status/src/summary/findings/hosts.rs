@@ -80,6 +80,7 @@ fn fencing(view: &HostsView, state: FencingState) -> Option<Finding> {
     let first = entries.min_by_key(|entry| entry.host)?;
     let step = match state {
         FencingState::Waiting => format!("`onehost disable {}` prevents it", first.host),
+        FencingState::PoweringOff => "Its guests start elsewhere after that".to_owned(),
         FencingState::Fenced => "Repair it, and power it on".to_owned(),
         FencingState::NotFenced => "See docs/dead-hosts.md#if-fencing-fails".to_owned(),
     };
@@ -87,7 +88,7 @@ fn fencing(view: &HostsView, state: FencingState) -> Option<Finding> {
         "Host {} {}: {}. {step}.{}",
         first.host,
         state.description(),
-        first.reason,
+        first.reason.trim_end_matches('.'),
         others(&hosts)
     )))
 }
