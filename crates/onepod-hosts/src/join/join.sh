@@ -156,7 +156,8 @@ forwarding_obstacles() {
   [ "$(sshd_setting allowagentforwarding)" != no ] || echo "set AllowAgentForwarding yes"
 }
 
-# Ends the script if oneadmin cannot log in. Warns and fails if that is not known, or if it cannot do all that the drivers need.
+# Warns and fails unless oneadmin can log in and do all that the drivers need. That ends no script, because a Match block can
+# admit the front-end by a source address that is not known here.
 expect_sshd() {
   # An sshd that a socket starts has not made this directory yet.
   [ "${format:-}" != deb ] || mkdir -p /run/sshd
@@ -164,11 +165,11 @@ expect_sshd() {
   sshd_settings=$(sshd -T -C "user=oneadmin,host=$address,addr=${source:-0.0.0.0}" 2>&1) ||
     { warn "it is not known whether oneadmin can log in, because sshd does not show its settings: $sshd_settings"; return 1; }
   case $(getent passwd oneadmin) in
-    */nologin | */false) fail "oneadmin cannot log in to this host: run \"usermod --shell /bin/bash oneadmin\", and this script again" ;;
+    */nologin | */false) warn "oneadmin cannot log in to this host: run \"usermod --shell /bin/bash oneadmin\", and this script again"; return 1 ;;
   esac
   again="in the settings of sshd, reload it, and run this script again"
   obstacles=$(login_obstacles | paste -sd, | sed 's/,/, /g')
-  [ -z "$obstacles" ] || fail "oneadmin cannot log in to this host: $obstacles $again"
+  [ -z "$obstacles" ] || { warn "oneadmin seems unable to log in to this host: $obstacles $again"; return 1; }
   obstacles=$(forwarding_obstacles | paste -sd, | sed 's/,/, /g')
   [ -z "$obstacles" ] || { warn "this host cannot copy disks or migrate guests: $obstacles for oneadmin $again"; return 1; }
 }
@@ -283,8 +284,7 @@ join_ssh_only() {
     fail "$1, and the user oneadmin does not exist: install $package $release yourself, and run this script again. Nothing was changed"
   configure_ssh
   echo "join: keys and ssh are set up. $package $release, libvirt, SELinux and the firewall are left to you, because $1"
-  # The rest of this host is its administrator's, so an obstacle is only a warning.
-  (expect_sshd) || true
+  expect_sshd || true
   if libvirt_answers; then
     finish "libvirt answers"
   else

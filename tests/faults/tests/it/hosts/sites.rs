@@ -70,7 +70,8 @@ fn the_remedies_for_a_hardened_host_work(bed: &mut TestBed) -> Result<()> {
         host.run(&format!(
             "printf '{settings}\n' >{SETTINGS}; systemctl reload ssh"
         ))?;
-        host.run(&format!("exec 2>&1; (\n{script}\n); true"))
+        // The script must succeed, because it cannot see whether a Match block admits the front-end.
+        host.run(&format!("exec 2>&1; (\n{script}\n)"))
     };
     for (settings, advice) in [
         ("DisableForwarding yes", "set DisableForwarding no"),
