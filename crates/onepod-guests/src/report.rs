@@ -212,20 +212,18 @@ impl Report {
 
 impl Entry {
     fn lines(&self) -> [String; 4] {
+        let disks: Vec<_> = self.disks.iter().map(|disk| disk_name(disk)).collect();
+        let list = |items: &[String]| match items {
+            [] => "none".to_owned(),
+            _ => items.join(", "),
+        };
         [
             format!(
                 "VM {} {:?} of {:?} {}.",
                 self.id, self.name, self.owner, self.finding
             ),
-            format!(
-                "  disks:     {}",
-                self.disks
-                    .iter()
-                    .map(|disk| disk_name(disk))
-                    .collect::<Vec<_>>()
-                    .join(", ")
-            ),
-            format!("  addresses: {}", self.addresses.join(", ")),
+            format!("  disks:     {}", list(&disks)),
+            format!("  addresses: {}", list(&self.addresses)),
             format!("  next step: {}.", self.next_step),
         ]
     }

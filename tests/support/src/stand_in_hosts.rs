@@ -15,8 +15,9 @@ touch /tmp/stand-in-was-asked
 exec /usr/sbin/sshd -i -f /run/onepod/sshd_config -o "ForceCommand=/usr/local/bin/stand-in-shell $1"
 "#;
 
+/// sshd knows no address of a pipe, but a host asks the address from which it was last managed.
 const SHELL: &str = r#"#!/bin/sh
-export STAND_IN="/hosts/$1"
+export STAND_IN="/hosts/$1" HOME="/hosts/.homes/$1" SSH_CLIENT="127.0.0.1 0 22"
 eval "$(printf %s "$SSH_ORIGINAL_COMMAND" | sed "s,/var/lib/one/*datastores,/hosts/$1,")"
 "#;
 

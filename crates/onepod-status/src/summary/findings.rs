@@ -428,7 +428,7 @@ fn start_warnings(report: &StatusReport, now: Timestamp) -> Option<Finding> {
     Notice.when(!names.is_empty(), text).or_else(|| {
         Severity::Good.when(
             !expected.is_empty(),
-            "A backup was restored. Read its remarks with the stages below.",
+            "A backup was restored. The stage restore below has its remarks.",
         )
     })
 }

@@ -181,8 +181,16 @@ async fn adopt(
     };
     expect_held().await?;
     adoption.write().await?;
-    let repaired = count_again(command, paths).await;
-    repaired.explain(|error| format!("{error}. The guests stay locked. {REPEAT}"))?;
+    if let Err(error) = count_again(command, paths).await {
+        // The repeated command needs oned.
+        if let Err(error) = supervisor.start_oned(hold).await {
+            print_error(&format!("oned has not started yet: see `onepod status`. {error}"));
+        }
+        return Err(format!(
+            "{error}\nThe guests keep running and stay locked. Remove the cause, and repeat the command"
+        )
+        .into());
+    }
     expect_held().await?;
     let differing = adoption.finish().await?;
     let started = supervisor.start_oned(hold).await;
