@@ -3,7 +3,13 @@
 # Prints the running domains and the folders of guests, each as a line of JSON. It only reads, and starts no process for
 # a single guest. Its argument is DATASTORE_LOCATION, and scan.rs appends a `Request` after __END__.
 require 'fcntl'
-require 'json'
+begin
+  require 'json'
+rescue LoadError
+  # RubyGems is off, because it takes most of Ruby's start. Some distributions have json only as a gem.
+  require 'rubygems'
+  require 'json'
+end
 
 # The header of a file that looks like qcow2 (QEMU, docs/interop/qcow2.rst). A guest can write any bytes to a raw disk,
 # so all reads are bounded, and no name in a header is opened.

@@ -10,7 +10,8 @@ use one_objects::datastore;
 use onepod_hosts::shell::Shell;
 use onepod_os::error::BoxError;
 use serde::Serialize;
-use tokio::sync::{Mutex, OnceCell};
+use tokio::sync::{Mutex, MutexGuard, OnceCell, watch};
+use tokio::time::{Instant, timeout_at};
 
 use crate::guest::Whereabouts;
 use crate::vm::MOVING_DRIVERS;
@@ -80,8 +81,19 @@ struct Scan<'a> {
     request: Request<'a>,
     images: Vec<(i32, String)>,
     wanted: &'a [i32],
-    /// If the place that reads a directory fails, the next one that has it takes over.
-    directories: Mutex<BTreeMap<Directory, Arc<OnceCell<Answer>>>>,
+    directories: Mutex<BTreeMap<Directory, SharedDirectory>>,
+    /// How many places have yet to report their domains.
+    pending: watch::Sender<usize>,
+    /// The reading of shared directories waits for them until then.
+    readers_start: Instant,
+}
+
+#[derive(Default)]
+struct SharedDirectory {
+    /// The guests whose folders have come with their domains.
+    known: BTreeSet<i32>,
+    /// If the place that reads the other folders fails, the next one that has the directory takes over.
+    rest: Arc<OnceCell<Answer>>,
 }
 
 pub(crate) async fn all(
@@ -121,6 +133,8 @@ pub(crate) async fn all(
         wanted: question.wanted,
         images: Vec::from_iter(images::paths(front_end).await?),
         directories: Mutex::default(),
+        pending: watch::Sender::new(question.places.len()),
+        readers_start: Instant::now() + question.timeouts.places / 2,
     };
     let bridges = shell(question.timeouts.pools);
     let (answers, listings) = tokio::join!(
@@ -128,8 +142,8 @@ pub(crate) async fn all(
         ceph::list(is_pool_wanted, &bridges, front_end)
     );
     let mut answers: Answers = question.places.into_iter().zip(answers).collect();
-    for (directory, cell) in scan.directories.into_inner() {
-        if let Some(folders) = Arc::into_inner(cell).and_then(OnceCell::into_inner) {
+    for (directory, shared) in scan.directories.into_inner() {
+        if let Some(folders) = Arc::into_inner(shared.rest).and_then(OnceCell::into_inner) {
             let viewers = answers
                 .values_mut()
                 .flatten()
@@ -148,33 +162,56 @@ impl Scan<'_> {
         } else {
             &[]
         };
-        let mut answer = self
-            .ask(
-                place,
-                Request {
-                    has_domains,
-                    images,
-                    ..self.request
-                },
-            )
-            .await?;
+        let request = Request {
+            has_domains,
+            images,
+            ..self.request
+        };
+        let answer = self.ask(place, request).await;
+        if let Ok(answer) = &answer {
+            self.note_known_folders(answer).await;
+        }
+        self.pending.send_modify(|pending| *pending -= 1);
+        let mut answer = answer?;
         for directory in &answer.directories {
-            let cell = Arc::clone(
-                self.directories
-                    .lock()
-                    .await
-                    .entry(directory.clone())
-                    .or_default(),
-            );
-            let request = Request {
-                only_datastore: Some(directory.datastore),
-                ..self.request
-            };
-            if let Err(error) = cell.get_or_try_init(|| self.ask(place, request)).await {
+            if let Err(error) = self.read_rest(directory, place).await {
                 answer.unread.insert(directory.datastore, error);
             }
         }
         Ok(answer)
+    }
+
+    async fn note_known_folders(&self, answer: &Answer) {
+        let mut directories = self.directories.lock().await;
+        for directory in &answer.directories {
+            let guests = answer.guests.iter();
+            let there = guests.filter(|guest| guest.datastore == Some(directory.datastore));
+            let shared = directories.entry(directory.clone()).or_default();
+            shared.known.extend(there.map(|guest| guest.id));
+        }
+    }
+
+    /// Most guests run, so few folders remain when the hosts have answered.
+    async fn read_rest(&self, directory: &Directory, place: &Whereabouts) -> Result<(), BoxError> {
+        let mut pending = self.pending.subscribe();
+        let _ = timeout_at(self.readers_start, pending.wait_for(|pending| *pending == 0)).await;
+        let shared = async || {
+            MutexGuard::map(self.directories.lock().await, |all| {
+                all.entry(directory.clone()).or_default()
+            })
+        };
+        let rest = Arc::clone(&shared().await.rest);
+        let read = async || {
+            let mut skipped = shared().await.known.clone();
+            skipped.extend(self.request.skipped);
+            let request = Request {
+                only_datastore: Some(directory.datastore),
+                skipped: &Vec::from_iter(skipped),
+                ..self.request
+            };
+            self.ask(place, request).await
+        };
+        rest.get_or_try_init(read).await.map(drop)
     }
 
     async fn ask(&self, place: &Whereabouts, request: Request<'_>) -> Result<Answer, BoxError> {
@@ -187,7 +224,7 @@ impl Scan<'_> {
         shell
             .run(
                 place.host(),
-                &["ruby", "-", location],
+                &["ruby", "--disable-gems", "-", location],
                 || request.script(),
                 |line| answer.add(line),
             )

@@ -57,7 +57,7 @@ fn ask(location: &TempDir, host: &str, request: Request<'_>) -> Answer {
     fs::write(location.path().join("script"), request.script().unwrap()).unwrap();
     let output = shell(
         location,
-        r#"echo Welcome; cat script | PATH="$PWD:$PATH" ruby - "$PWD/""#,
+        r#"echo Welcome; cat script | PATH="$PWD:$PATH" ruby --disable-gems - "$PWD/""#,
     );
     let mut answer = Answer::new(Whereabouts::Host(host.to_owned()), &[]);
     assert!(output.lines().any(|line| answer.add(line)), "{output}");
@@ -135,7 +135,7 @@ fn a_disk_is_open_while_qemu_may_write_to_it() {
         hold 0; hold 1 -r
         exec 3>in0 4<out0 5>in1 6<out1
         echo length >&3; read -r answer <&4; echo length >&5; read -r answer <&6
-        cat script | ruby - "$PWD""#,
+        cat script | ruby --disable-gems - "$PWD""#,
     );
     let mut answer = Answer::default();
     assert!(output.lines().any(|line| answer.add(line)), "{output}");

@@ -29,7 +29,7 @@ const FIGURES: [[&str; 4]; 4] = [
          datastore with `TM_MAD=shared`, which is in memory, as is the database. Each host is a stand-in on the front-end's cores: sshd, the \
          real scan, and a script in place of virsh. The guests are copies of one virtual machine with a sparse raw disk, a context and an \
          address of its own, and nine in ten run. The backup has all guests, or none if they are unknown. oned starts after this stage. \
-         The stage waits at most 20 s for the hosts, and the rest is compared beside oned.",
+         The stage claims the hosts, and then waits at most 20 s for their guests. The rest is compared beside oned. Repairs of hosts are off.",
     ],
     [
         "compared",

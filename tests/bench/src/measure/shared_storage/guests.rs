@@ -41,6 +41,8 @@ impl SharedCloud {
         stand_in_hosts::prepare(bed)?;
         bed.pod.add_volume(DATASTORE_DIRECTORY)?;
         bed.pod.set_config(CONFIG)?;
+        // All stand-ins share one directory for the drivers, so their repairs would never end, and would take both cores.
+        bed.pod.set("ONEPOD_DISABLE", "sync-hosts");
         Self::replace_volume(bed)
     }
 
