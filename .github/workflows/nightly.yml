@@ -24,7 +24,7 @@ jobs:
       fail-fast: false
       matrix:
         scope: [real]
-        part: [faults, hosts, sites, federation, isolation, zones, guests, restores, ownership, series, move, undo, production]
+        part: [faults, hosts, sites, federation, isolation, zones, guests, restores, ownership, series, move, undo, production, upgrades]
         include:
           - scope: all
     steps:

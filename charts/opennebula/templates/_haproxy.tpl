@@ -2,6 +2,10 @@
 {{- define "opennebula.apiProxy.config" -}}
 {{- $maxCalls := int .Values.apiProxy.maxCalls -}}
 {{- $waitSeconds := int .Values.apiProxy.waitSeconds -}}
+{{- $onedConnections := 15 -}}
+{{- range $key, $value := (.Values.config | default dict).oned -}}
+{{- if and (eq (upper $key) "MAX_CONN") (gt (int $value) 0) }}{{ $onedConnections = int $value }}{{ end -}}
+{{- end -}}
 {{- $ports := include "opennebula.apiProxy.ports" . | fromYaml -}}
 global
   log stdout format raw daemon
@@ -32,6 +36,7 @@ defaults
   option redispatch 1
   timeout client 1h
   timeout server 1h
+  timeout queue 1h
   # Keepalives and tcp-ut end the calls to a lost node.
   option srvtcpka
   srvtcpka-idle 20s
@@ -65,7 +70,12 @@ listen {{ $name }}
   http-error status 503 content-type text/plain hdr Retry-After 10 string "OpenNebula was not available for {{ $waitSeconds }} s (apiProxy.waitSeconds). This call was not executed, and can be repeated.\n"
   http-error status 502 content-type text/plain string "OpenNebula has not answered. This call may have been executed: check its effect before you repeat it.\n"
   {{- end }}
-  server front-end "${SERVICE_NAME}:{{ $port }}" init-addr "$SERVICE_ADDRESS" resolvers cluster track readiness/front-end tcp-ut 1m
+  {{- $limit := "" }}
+  {{- if eq $name "api" }}
+  # oned serves so many calls at a time. The others queue here, so that the front-end's probes need not wait behind them.
+  {{- $limit = printf " maxconn %d" $onedConnections }}
+  {{- end }}
+  server front-end "${SERVICE_NAME}:{{ $port }}" init-addr "$SERVICE_ADDRESS" resolvers cluster track readiness/front-end tcp-ut 1m{{ $limit }}
   # Without a server, HAProxy would give up at once. This closed port keeps the attempts going.
   server wait 127.0.0.1:1 backup
 {{- end }}

@@ -2,7 +2,8 @@
 //!
 //! Two oned on one database corrupt it, and `OpenNebula` has no lock of its own against that. Both locks fail
 //! closed: a front-end that cannot take or keep the locks does not write. The holder gives the lease up only
-//! when the holder cannot serve clients and a standby can (`handover`).
+//! when the holder cannot serve clients and a standby can (`handover`), or for the first pod of a new revision
+//! (`canary`).
 //!
 //! # The lease
 //!
@@ -55,11 +56,13 @@
 use tokio::sync::watch;
 
 pub mod acquire;
+mod canary;
 pub mod drift;
 pub(crate) mod handle;
 mod handover;
 mod holder;
 mod machine;
+mod mailbox;
 mod named;
 mod notifier;
 mod others;

@@ -6,7 +6,7 @@ pub(crate) const BOOTSTRAP: &str = "onepod_bootstrap";
 /// Who may write to the database, and until when.
 pub const LEASE: &str = "onepod_lease";
 
-/// Has one row: the token of a lease, and the digests of its holder as JSON.
+/// Its first row has the token of a lease, and the digests of its holder as JSON. `lease::canary` has the others.
 pub(crate) const SETTINGS: &str = "onepod_settings";
 
 /// Messages between a holder of the lease that cannot serve and its standbys.

@@ -43,6 +43,7 @@ use onepod_os::log::Log;
 use onepod_os::log::visible::write_json;
 use onepod_os::process::reaper::Reaper;
 use onepod_status::StatusBoard;
+use onepod_status::rollout::Canary;
 use onepod_status::view::Status;
 
 use connections::Connections;
@@ -177,12 +178,29 @@ enum ProbePath {
 impl ProbePath {
     /// With `accepts_standby`, a front-end that can take over is as good as an active one.
     fn answer(self, sources: &Sources, accepts_standby: bool) -> (StatusCode, String) {
+        let (status, body) = self.by_state(sources, accepts_standby);
+        if self != Self::Ready || !accepts_standby {
+            return (status, body);
+        }
+        // The sidecar `route` reads the first line.
+        if sources.board.waits_for_replacement() {
+            (StatusCode::OK, body)
+        } else if matches!(sources.board.canary(), Canary::Starting(_)) {
+            (
+                StatusCode::SERVICE_UNAVAILABLE,
+                body + "the new revision has not started all services yet\n",
+            )
+        } else {
+            (status, body)
+        }
+    }
+
+    fn by_state(self, sources: &Sources, accepts_standby: bool) -> (StatusCode, String) {
         if accepts_standby
             && self != Self::Live
             && let Some(state) = sources.board.standby()
         {
             if self == Self::Ready && sources.board.awaits_rollout() && !sources.board.reasons().is_empty() {
-                // The sidecar `route` reads the first line.
                 return (
                     StatusCode::SERVICE_UNAVAILABLE,
                     format!("{state}no front-end of this revision has served yet\n"),
@@ -232,6 +250,9 @@ async fn status(
     rendered(move || {
         let mut report = sources.board.report(sources.status().without_lines());
         report.checks.files.remove_names();
+        if let Some(failure) = &mut report.checks.failed_start {
+            failure.last_line = None;
+        }
         if let Some(inventory) = &mut report.inventory.counts {
             inventory.refusal = None;
         }

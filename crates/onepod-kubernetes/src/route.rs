@@ -3,7 +3,8 @@
 //!
 //! The pod that becomes active also takes the label from the others: a dead node cannot do it. Who is active was decided before, in the
 //! database; without the Kubernetes API only the label waits. The sidecar also tells process 1 whether the Services lead to each pod
-//! (`observe`), so that an active front-end which Kubernetes has lost gives way.
+//! (`observe`), so that an active front-end which Kubernetes has lost gives way, and where its own pod stands in a rolling update
+//! (`update`).
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -23,6 +24,7 @@ use crate::client;
 
 mod observe;
 pub mod reports;
+mod update;
 
 /// The label. The chart's Services select [`ACTIVE`].
 pub(crate) const LABEL: &str = "opennebula-role";
@@ -57,11 +59,13 @@ impl Sidecar {
     pub async fn run(&self, report: impl Fn(Result<&str, &str>)) -> Result<Infallible, BoxError> {
         let config = client::configuration().await?;
         let namespace = config.default_namespace.clone();
-        let pods = Api::namespaced(client::connect(config)?, &namespace);
+        let client = client::connect(config)?;
+        let pods = Api::namespaced(client.clone(), &namespace);
+        let sets = Api::namespaced(client, &namespace);
         let label_error = watch::Sender::new(None);
         tokio::select! {
             never = follow(self, &pods, &label_error, report) => match never {},
-            never = observe::report(self, &pods, label_error.subscribe()) => match never {},
+            never = observe::report(self, &pods, &sets, label_error.subscribe()) => match never {},
         }
     }
 }

@@ -26,6 +26,10 @@ pub(super) fn has_values(file: &File) -> bool {
 /// them.
 const LISTENING: &str = "the address to listen on";
 
+/// Clients and the API proxy return all at once after a handover. With oned's default of 15, the kernel resets some of their
+/// connections after the request was sent, which a client cannot tell from a call that was executed.
+const API_BACKLOG: &str = "1024";
+
 const ROLE: &str = "ONEPOD_ZONE_ROLE";
 
 /// onepod's own edits of `file`, whose content is `text`. A mounted file keeps its own address to listen on if the server can be
@@ -46,6 +50,7 @@ pub(super) fn edits(
             .chain(federation(settings))
             .chain(grpc_bridge(settings, text).filter(|_| !is_mounted))
             .chain(listening(&keys::API_ADDRESS))
+            .chain((!is_mounted).then(|| edit("the API's backlog", &keys::API_BACKLOG, API_BACKLOG)))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .collect()),
         // monitord logs to a file, as it does by default: on stderr its lines are lost, because oned gives its drivers none

@@ -50,6 +50,17 @@ pub enum Place {
     SshClient,
 }
 
+impl Place {
+    /// Relative to the root.
+    pub fn path(&self) -> PathBuf {
+        match self {
+            Self::Configuration(path) => Path::new(CONFIGURATION).join(path),
+            Self::Remote(path) => Path::new(REMOTES).join(path),
+            Self::SshClient => SSH_CLIENT.into(),
+        }
+    }
+}
+
 impl ExtraFile {
     /// A file of onepod's among the remotes.
     pub(crate) fn of_onepod(path: &str, content: &str) -> Self {

@@ -410,7 +410,13 @@ impl Settings {
         self.rows
             .iter()
             .filter(move |row| row.origin != Origin::Pod && !OF_POD.contains(&row.name) && !is_reloaded(row))
-            .map(|row| (row.name.to_owned(), row.value.clone()))
+            .map(|row| match row.name {
+                // A front-end that has given way to a new revision reads its own copies.
+                "ONEPOD_CONFIG" | "ONEPOD_FILES" if row.origin != Origin::Unset => {
+                    (row.name.to_owned(), "set".to_owned())
+                }
+                _ => (row.name.to_owned(), row.value.clone()),
+            })
             .chain(self.overrides.rows())
     }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::rollout::FailedStart;
 use crate::{ObjectKind, StatusBoard};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -20,6 +21,10 @@ pub struct ChecksView {
     pub is_serveradmin_secret_weak: bool,
     /// The notes of the start that a successful restore has left.
     pub restore_remarks: BTreeSet<String>,
+    /// The last new revision that could not start, in this pod or in another one.
+    pub failed_start: Option<FailedStart>,
+    /// Whether that revision has not been rolled back or corrected yet.
+    pub is_update_stuck: bool,
 }
 
 /// Ages count from oned's start at the earliest. The lists have the ids of virtual machines or hosts.

@@ -28,7 +28,7 @@ pub mod ownership;
 pub mod probes;
 mod reasons;
 pub mod report;
-mod rollout;
+pub mod rollout;
 pub mod routing;
 mod stage;
 pub mod storage;
@@ -60,6 +60,8 @@ pub struct StatusBoard {
     readiness_lost: Arc<Notify>,
     inventory_requested: Arc<Notify>,
     timer_started: Arc<Notify>,
+    canary_began: Arc<Notify>,
+    canary_asked: Arc<Notify>,
 }
 
 #[derive(Debug)]
@@ -69,7 +71,7 @@ struct Shared {
     stages: Vec<StageRecord>,
     started_up: bool,
     has_start_hung: bool,
-    awaits_rollout: bool,
+    rollout: rollout::Rollout,
     /// When this front-end ceased to be a standby, or continued as the active one in a new container.
     took_over: Option<Instant>,
     /// `None` while this front-end is ready.
@@ -98,7 +100,7 @@ impl Default for Shared {
             stages: Vec::new(),
             started_up: false,
             has_start_hung: false,
-            awaits_rollout: false,
+            rollout: rollout::Rollout::default(),
             took_over: None,
             downtime: None,
             failure: None,

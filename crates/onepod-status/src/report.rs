@@ -54,7 +54,10 @@ impl StatusBoard {
             inventory: shared.inventory.clone(),
             failed_timers: shared.failed_timers.clone(),
             guests: shared.guests.clone(),
-            checks: shared.checks.clone(),
+            checks: ChecksView {
+                is_update_stuck: shared.is_update_stuck(),
+                ..shared.checks.clone()
+            },
             hosts: shared.hosts.clone(),
             ownership: shared.ownership.clone(),
         }

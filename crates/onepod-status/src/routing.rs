@@ -52,7 +52,7 @@ pub struct PodReport {
 
 #[derive(Debug, Default)]
 pub(crate) struct Routing {
-    own_uid: Option<String>,
+    pub(crate) own_uid: Option<String>,
     report: Option<(Instant, Report)>,
     /// The last uid of each name.
     uids: BTreeMap<String, String>,
@@ -81,6 +81,19 @@ impl Routing {
             }
         }
         self.report = Some((now, report));
+    }
+
+    pub(crate) fn has_pod(&self, uid: &str) -> bool {
+        self.uids.values().any(|known| known == uid)
+    }
+
+    pub(crate) fn has_sidecar(&self) -> bool {
+        self.report.is_some()
+    }
+
+    /// Whether the kubelet asks for the pod's readiness.
+    pub(crate) fn is_probed(&self) -> bool {
+        self.probe.is_some()
     }
 
     fn fresh(&self, now: Instant) -> Option<&Report> {
@@ -193,7 +206,7 @@ impl StatusBoard {
         let shared = self.lock();
         // A standby that is not ready only for want of a serving front-end must still replace one whose start hangs.
         let route = shared.routing.standby_route(Instant::now());
-        route.filter(|route| !(shared.awaits_rollout && *route == Route::Unrouted))
+        route.filter(|route| !(shared.awaits_rollout() && *route == Route::Unrouted))
     }
 }
 

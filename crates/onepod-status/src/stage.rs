@@ -112,6 +112,7 @@ impl Stage {
             let mut shared = self.board.lock();
             shared.status.phase = Phase::Preparing;
             shared.took_over = None;
+            shared.fail_starting_canary(cause);
         }
         self.waiting(cause);
     }

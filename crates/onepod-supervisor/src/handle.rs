@@ -90,6 +90,11 @@ impl Handle {
         self.send(Command::Notify(Event::Bootstrap(false)));
     }
 
+    /// Stops everything in order, as a signal would.
+    pub fn stop(&self) {
+        self.send(Command::Notify(Event::Stop));
+    }
+
     /// Stops everything in order and ends the pod as failed.
     pub fn shut_down(&self, reason: String) {
         self.send(Command::ShutDown(reason));

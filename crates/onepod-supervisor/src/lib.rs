@@ -385,12 +385,16 @@ impl Supervisor {
     }
 
     fn handle_stop_request(&mut self) {
-        self.context.board.set_phase(Phase::Stopping);
         if std::mem::replace(&mut self.stop_requested, true) {
             tracing::warn!("stop requested again: killing the remaining services");
             self.step(Event::StopNow);
             return;
         }
+        self.stop();
+    }
+
+    fn stop(&mut self) {
+        self.context.board.set_phase(Phase::Stopping);
         let seconds = self.stop_timeout.as_secs();
         tracing::info!("stop requested: stopping the services within {seconds} s");
         self.shutdown.get_or_insert(ShutdownReason::Requested);

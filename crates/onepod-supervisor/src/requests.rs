@@ -29,6 +29,7 @@ enum Until {
 impl Supervisor {
     pub(super) fn handle(&mut self, command: Command) {
         match command {
+            Command::Notify(Event::Stop) => self.stop(),
             Command::Notify(event) => self.step(event),
             Command::ShutDown(reason) => {
                 if self.shutdown.is_none() {

@@ -15,9 +15,11 @@ use onepod_supervisor::services::Config;
 use onepod_supervisor::{ShutdownReason, SupervisorContext, supervise};
 use tokio::time;
 
+mod canary;
 mod context;
 mod last_runs;
 mod lease;
+mod own_revision;
 pub(crate) mod restart;
 mod resume;
 mod start;
@@ -62,6 +64,7 @@ impl Pod {
         let log = self.context.log.clone();
         let paths = self.context.paths.clone();
         let board = self.context.board.clone();
+        canary::follow(&board, &self.handle, &paths);
         let prepared = tokio::select! {
             biased;
             () = self.stop.next() => None,
@@ -76,11 +79,12 @@ impl Pod {
             Some(Ok(prepared)) => match self.serve(config, prepared).await {
                 End::Exit(reason) => reason,
                 End::Restart => {
+                    canary::record_end(None, &board, &paths);
                     log.finish(LOG_FLUSH_TIMEOUT);
                     let Some(restart) = restart else {
                         return ExitCode::FAILURE;
                     };
-                    return match restart.after(Duration::ZERO).await {
+                    return match restart.with_own_revision().await {
                         Ok(()) => ExitCode::SUCCESS,
                         Err(error) => {
                             termination_message::write(paths.root(), &format!("cannot restart: {error}"));
@@ -99,6 +103,7 @@ impl Pod {
             ShutdownReason::Requested => ExitCode::SUCCESS,
             ShutdownReason::Failed(reason) => {
                 termination_message::write(paths.root(), &log.without_secrets(&reason));
+                canary::record_end(Some(&log.without_secrets(&reason)), &board, &paths);
                 if let Some(restart) =
                     restart.filter(|restart| restart.repeats_failed_start && !board.started_up())
                 {
@@ -134,6 +139,9 @@ impl Pod {
         let (builtins, mut running) = tasks::start(&supervisor.paths, context.clone());
         if let Some(runs) = shared_runs {
             running.spawn(runs.publish(supervisor.board.clone()));
+        }
+        if let Some(context) = &context {
+            running.spawn(Arc::clone(context).give_way_to_canary());
         }
         supervisor.builtins = builtins;
         let readiness = supervisor.readiness.subscribe();

@@ -19,6 +19,8 @@ import pyone
 ACTIVE, RUNNING = 3, 3  # VM STATE and LCM_STATE
 MONITORED = 2  # host STATE
 DOCUMENT_TYPE = 9000  # no service of OpenNebula uses it
+# A call that takes longer has waited for a front-end.
+WAITING_SECONDS = 2
 WRITERS = 4
 CALL_ERRORS = (pyone.OneException, xmlrpc.client.Error, OSError)
 
@@ -139,7 +141,7 @@ def writes(one, args):
 
     def write(client):
         own = connect(args)
-        number = 0
+        number = waited = 0
         while marker.exists():
             number += 1
             name, start = f"{marker.name}-{client}-{number}", time.monotonic()
@@ -149,11 +151,14 @@ def writes(one, args):
                 progress.write(b".")
             except CALL_ERRORS as error:
                 failed.append(f"{time.strftime('%X')} {name}: {error!r}")
-            seconds.append(time.monotonic() - start)
+            took = time.monotonic() - start
+            seconds.append(took)
+            waited += took if took > WAITING_SECONDS else 0
             time.sleep(args.pause)
+        return waited
 
     with marker.open("ab", buffering=0) as progress, ThreadPoolExecutor(WRITERS) as pool:
-        list(pool.map(write, range(WRITERS)))
+        away = max(pool.map(write, range(WRITERS)))
     stored = Counter(document.NAME for document in one.documentpool.info(-2, -1, -1, DOCUMENT_TYPE).DOCUMENT)
     return {
         "accepted": len(accepted),
@@ -161,6 +166,7 @@ def writes(one, args):
         "lost": [name for name in accepted if name not in stored],
         "twice": [name for name, count in stored.items() if count > 1],
         "slowest_seconds": round(max(seconds), 1),
+        "away_seconds": round(away, 1),
     }
 
 

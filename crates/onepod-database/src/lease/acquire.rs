@@ -8,10 +8,12 @@ use onepod_settings::MySql;
 use onepod_status::Stage;
 use tokio::time::{self, Instant};
 
+use super::canary::{self, Turn};
 use super::drift::SettingsDrift;
 use super::handover::Offering;
 use super::holder::Holder;
 use super::machine::{Candidate, Tenure, Timing, Verdict};
+use super::mailbox::Mailbox;
 use super::named::{self, NamedLock};
 use super::others::{Former, Recognition, Suspects, wait_for_other_clients};
 use super::renew::HeldLease;
@@ -36,6 +38,8 @@ pub struct LeaseRequest {
     /// The state with which this standby offers to replace a lease holder that cannot serve clients. `None`
     /// until the standby has seen another front-end hold the lease.
     offering: Option<Offering>,
+    /// `None` for a single front-end, and before the first attempt.
+    canary: Option<canary::Waiting>,
     /// The id of the other connection whose `GET_LOCK` lock last kept this front-end from claiming the lease.
     lock_holder: Option<u64>,
 }
@@ -53,6 +57,7 @@ impl LeaseRequest {
         let mut lease = Lease::new(server, claimant, timing);
         if drift.is_some() {
             lease.phase = STARTING;
+            lease.accepts_canary = true;
         }
         Self {
             drift,
@@ -60,6 +65,7 @@ impl LeaseRequest {
             candidate: Candidate::new(timing),
             former: None,
             offering: None,
+            canary: None,
             lock_holder: None,
         }
     }
@@ -72,6 +78,9 @@ impl LeaseRequest {
         stage: &Stage,
     ) -> Result<HeldLease, MySqlError> {
         self.candidate.interrupted();
+        if self.drift.is_some() && self.canary.is_none() {
+            self.canary = Some(canary::Waiting::new(server, stage.board().clone()));
+        }
         mysql::within(REQUEST_TIMEOUT, self.lease.set_timeouts(connection)).await?;
         // Limit the time of each attempt to claim the lease, so that a hanging database server causes an
         // error. Otherwise a standby would never notice the hang, and its pod would stay ready.
@@ -105,6 +114,9 @@ impl LeaseRequest {
                 ));
             }
         }
+        if let Some(canary) = &mut self.canary {
+            mysql::within(REQUEST_TIMEOUT, canary.begin(connection)).await?;
+        }
         Ok(held)
     }
 
@@ -127,16 +139,19 @@ impl LeaseRequest {
         if verdict == Verdict::Wait {
             self.report_holder(&row, is_renewed, connection, server, stage)
                 .await;
-            if self.drift.is_some() {
-                let offering = self
-                    .offering
-                    .get_or_insert_with(|| Offering::new(stage.board().clone()));
-                offering.exchange(connection, &self.lease, server, &row).await?;
-            }
+            self.exchange(&row, connection, server, stage).await?;
             let until_end = Some(row.valid_for).filter(|time| !time.is_zero());
             return Ok(Claim::RetryAfter(
                 RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL)),
             ));
+        }
+        let mailbox = Mailbox::new(server, &self.lease, &row.token);
+        let turn = match &mut self.canary {
+            Some(canary) => canary.turn(connection, &mailbox, &self.lease, &row).await?,
+            None => Turn::Take,
+        };
+        if turn == Turn::Leave {
+            return Ok(Claim::RetryAfter(RETRY_INTERVAL));
         }
         let name = named::name(server);
         let lock = named::take(connection, &name).await?;
@@ -161,7 +176,11 @@ impl LeaseRequest {
             self.former = Some((row.clone(), verdict));
         }
         let claimed_at = Instant::now();
-        if !self.lease.claim(connection, &row).await? {
+        let is_claimed = self.lease.claim(connection, &row).await?;
+        if is_claimed && turn == Turn::Release {
+            self.lease.release(connection, vacant.unwrap_or_default()).await?;
+        }
+        if !is_claimed || turn == Turn::Release {
             named::release(connection, &name).await?;
             return Ok(Claim::RetryAfter(Duration::ZERO));
         }
@@ -173,6 +192,30 @@ impl LeaseRequest {
             has_standby: self.drift.is_some(),
             tenure: Tenure::new(self.lease.timing, claimed_at),
         })))
+    }
+
+    /// A standby's messages to the holder of the lease.
+    async fn exchange(
+        &mut self,
+        row: &Row,
+        connection: &mut Conn,
+        server: &MySql,
+        stage: &Stage,
+    ) -> Result<(), MySqlError> {
+        let Some(canary) = &mut self.canary else {
+            return Ok(());
+        };
+        let offering = self
+            .offering
+            .get_or_insert_with(|| Offering::new(stage.board().clone()));
+        // A failed canary is no better than a holder with a problem.
+        if !canary.has_failed() {
+            offering.exchange(connection, &self.lease, server, row).await?;
+        }
+        let mailbox = Mailbox::new(server, &self.lease, &row.token);
+        canary
+            .exchange(connection, &mailbox, row, offering.is_offering())
+            .await
     }
 
     async fn report_holder(
@@ -196,9 +239,8 @@ impl LeaseRequest {
             let differences = drift.compare(connection, &row.token.0).await;
             let has_other_revision = differences.iter().any(|name| name == "STATEFULSET_REVISION");
             // A lease that is not renewed can be that of the killed pod which this one replaces.
-            // A holder that stops may have no successor whose readiness would count, as after a scale-down.
-            if is_renewed && (row.phase == 0 || row.phase == STARTING && has_other_revision) {
-                stage.board().end_rollout();
+            if let Some(canary) = self.canary.as_mut().filter(|_| is_renewed) {
+                canary.judge_holder(row, has_other_revision);
             }
             stage.standby(&cause, row.view(differences));
         } else {

@@ -99,7 +99,7 @@ impl SettingsDrift {
     }
 
     async fn read(&self, connection: &mut Conn, token: &str) -> Option<Result<Digests, FormatError>> {
-        let query = format!("SELECT token, digests FROM {}", self.table);
+        let query = format!("SELECT token, digests FROM {} WHERE id = 1", self.table);
         let row = connection.query_first(query).await.ok()??;
         let (holder, digests): (String, Vec<u8>) = mysql_async::from_row_opt(row).ok()?;
         (holder == token).then(|| versioned::parse(&digests))

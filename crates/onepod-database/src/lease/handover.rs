@@ -1,29 +1,25 @@
 //! Exchanges the messages by which a lease holder that cannot serve clients finds a standby that can. The
 //! module `machine::handover` makes the decisions.
 //!
-//! A front-end writes its message, a row in `onepod_handover`, only while something is wrong. Each message
-//! names a lease and expires after some seconds, so a leftover or restored row has no effect.
+//! A front-end writes its message only while something is wrong. The holder's message says why it cannot serve
+//! clients. A standby's says that the standby does not have that problem, and offers to take over.
 
 use std::time::Duration;
 
-use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, Error};
-use onepod_os::format;
+use mysql_async::Conn;
 use onepod_os::process::family;
 use onepod_settings::MySql;
 use onepod_status::{Phase, ServiceState, StatusBoard};
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
 
-use super::machine::handover::{
-    EXCHANGE_INTERVAL, Health, Incumbent, MESSAGE_LIFETIME, Obstacle, Step, Successor,
-};
+use super::canary::{self, Notes};
+use super::machine::handover::{EXCHANGE_INTERVAL, Health, Incumbent, Obstacle, Step, Successor};
+use super::mailbox::{Mailbox, Message};
 use super::row::Row;
 use super::sql::Lease;
-use super::token::Token;
-use crate::connection::mysql::{self, MySqlError, code};
+use crate::connection::mysql::{self, MySqlError};
 use crate::connection::wire::activity::Workload;
-use crate::tables::{HANDOVER, create_handover};
 
 /// The time limits for a test connection to the database. The standby's limit is shorter than the holder's:
 /// with equal limits, a server that is slow for both could make the standby look healthier.
@@ -51,6 +47,7 @@ struct Trial {
 #[derive(Debug)]
 pub(super) struct Holding {
     incumbent: Incumbent,
+    notes: Notes,
     board: StatusBoard,
     pub(super) next_exchange: Instant,
     trial: Option<Trial>,
@@ -58,9 +55,10 @@ pub(super) struct Holding {
 }
 
 impl Holding {
-    pub(super) fn new(board: StatusBoard) -> Self {
+    pub(super) fn new(server: &MySql, board: StatusBoard) -> Self {
         Self {
             incumbent: Incumbent::default(),
+            notes: Notes::new(server, board.clone()),
             board,
             next_exchange: Instant::now(),
             trial: None,
@@ -97,13 +95,19 @@ impl Holding {
             mailbox.create(connection).await?;
         }
         let messages = messages.unwrap_or_default();
-        let offers: Vec<Obstacle> = messages.iter().map(|message| message.obstacle).collect();
+        canary::answer(connection, &mut self.notes, lease, &messages).await?;
+        let offers: Vec<Obstacle> = messages.iter().filter_map(obstacle_in).collect();
         let route = self.board.route_as_active();
         match self.incumbent.observe(health, route, &offers, Instant::now()) {
             Step::Stay => Ok(Decision::Keep),
-            Step::Ask(obstacle) => mailbox.write(connection, obstacle).await.map(|()| Decision::Keep),
+            Step::Ask(obstacle) => mailbox
+                .write(connection, stored_name(obstacle))
+                .await
+                .map(|()| Decision::Keep),
             Step::GiveWay(obstacle) => {
-                let offer = messages.iter().find(|message| message.obstacle == obstacle);
+                let offer = messages
+                    .iter()
+                    .find(|message| obstacle_in(message) == Some(obstacle));
                 let standby = offer.map(|offer| offer.pod.as_str()).unwrap_or_default();
                 Ok(Decision::GiveUp {
                     reason: format!(
@@ -175,6 +179,10 @@ impl Offering {
         }
     }
 
+    pub(super) fn is_offering(&self) -> bool {
+        self.offered.is_some()
+    }
+
     /// Reads whether the lease holder asks to be replaced, and offers to take over if this standby is
     /// healthier. The standby calls this function each time it has read the lease's `row`.
     pub(super) async fn exchange(
@@ -190,7 +198,7 @@ impl Offering {
             .holder
             .pod_uid()
             .and_then(|uid| self.board.route_of_active(uid));
-        let asked = messages.first().map(|message| message.obstacle);
+        let asked = messages.iter().find_map(obstacle_in);
         let own = self.board.route_as_standby();
         let Some(obstacle) = self.successor.observe(asked, own, holder, Instant::now()) else {
             self.offered = None;
@@ -213,7 +221,7 @@ impl Offering {
         if let Ok(Ok(login)) = in_time
             && login.is_ok()
         {
-            mailbox.write(connection, obstacle).await?;
+            mailbox.write(connection, stored_name(obstacle)).await?;
         }
         Ok(())
     }
@@ -243,6 +251,11 @@ fn stored_name(obstacle: Obstacle) -> &'static str {
     }
 }
 
+fn obstacle_in(message: &Message) -> Option<Obstacle> {
+    let mut all = Obstacle::ALL.into_iter();
+    all.find(|obstacle| stored_name(*obstacle) == message.word)
+}
+
 /// Says in the log why a lease holder cannot serve.
 fn description(obstacle: Obstacle) -> &'static str {
     match obstacle {
@@ -251,89 +264,5 @@ fn description(obstacle: Obstacle) -> &'static str {
         Obstacle::NoConnection => "it cannot open new connections to the database",
         Obstacle::Hung => "its oned neither answers nor uses the database",
         Obstacle::Unrouted => "Kubernetes sends it no clients",
-    }
-}
-
-/// A row of the table `onepod_handover`. The lease holder's row says why it cannot serve clients
-/// (`obstacle`). A standby's row says that the standby does not have that problem, and offers to take over.
-struct Message {
-    pod: String,
-    obstacle: Obstacle,
-}
-
-/// Reads and writes the rows by which a lease holder asks to be replaced, and standbys offer to take over.
-/// Only a broken connection is an error: the lease must keep working if the server refuses these statements.
-struct Mailbox<'a> {
-    /// The table's name for SQL statements: `onepod_handover`, after the quoted name of its database.
-    table: String,
-    pod: &'a str,
-    /// Whether this front-end holds the lease.
-    holds: bool,
-    /// The lease holder's token as a hexadecimal SQL literal. The token comes from the lease's row, where
-    /// somebody may have put any text, such as quotes that would break the statement.
-    lease: String,
-}
-
-impl<'a> Mailbox<'a> {
-    fn new(server: &MySql, own: &'a Lease, holder: &Token) -> Self {
-        Self {
-            table: format!("`{}`.{HANDOVER}", server.name()),
-            pod: &own.claimant.pod,
-            holds: own.token == *holder,
-            lease: format!("x'{}'", format::hexadecimal(holder.0.as_bytes())),
-        }
-    }
-
-    /// Reads the recent messages of the other side: standbys' offers to take over, or the lease holder's
-    /// request to be replaced. Returns `None` if their table is missing. Skips a message whose reason
-    /// (`obstacle`) only a later release of onepod knows.
-    async fn read(&self, connection: &mut Conn) -> Result<Option<Vec<Message>>, MySqlError> {
-        let Self {
-            table, holds, lease, ..
-        } = self;
-        let select = format!(
-            "SELECT pod, obstacle FROM {table} WHERE holds <> {holds} AND lease = {lease} AND written BETWEEN UTC_TIMESTAMP(6) - \
-             INTERVAL {} SECOND AND UTC_TIMESTAMP(6) ORDER BY pod",
-            MESSAGE_LIFETIME.as_secs()
-        );
-        let message = |row: mysql_async::Row| {
-            let (pod, word): (String, String) = mysql_async::from_row_opt(row).ok()?;
-            let obstacle = Obstacle::ALL
-                .into_iter()
-                .find(|obstacle| stored_name(*obstacle) == word)?;
-            Some(Message { pod, obstacle })
-        };
-        match connection.query(select).await {
-            Ok(rows) => Ok(Some(rows.into_iter().filter_map(message).collect())),
-            Err(Error::Server(error)) => Ok((error.code != code::NO_SUCH_TABLE).then(Vec::new)),
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    async fn write(&self, connection: &mut Conn, obstacle: Obstacle) -> Result<(), MySqlError> {
-        let Self {
-            table,
-            pod,
-            holds,
-            lease,
-        } = self;
-        let word = stored_name(obstacle);
-        let replace =
-            format!("REPLACE INTO {table} VALUES ('{pod}', {holds}, {lease}, '{word}', UTC_TIMESTAMP(6))");
-        match connection.query_drop(replace).await {
-            Err(Error::Server(error)) if error.code == code::NO_SUCH_TABLE => self.create(connection).await,
-            result => unless_refused(result),
-        }
-    }
-
-    async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
-        unless_refused(connection.query_drop(create_handover(&self.table)).await)
-    }
-}
-
-fn unless_refused(result: Result<(), Error>) -> Result<(), MySqlError> {
-    match result {
-        Err(Error::Server(_)) => Ok(()),
-        result => Ok(result?),
     }
 }

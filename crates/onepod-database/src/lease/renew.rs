@@ -184,7 +184,7 @@ impl LeaseKeeper {
         let handle = LeaseHandle::new(notifier.permit.subscribe());
         let (unserved, unserved_since) = watch::channel(None);
         let renewer = Renewer {
-            holding: held.has_standby.then(|| Holding::new(board.clone())),
+            holding: held.has_standby.then(|| Holding::new(&server, board.clone())),
             handle: handle.clone(),
             unserved,
             notifier,

@@ -16,6 +16,9 @@ pub(super) const STARTING: u64 = MAX_COUNT << 1;
 /// The same while the holder waits for its last operations.
 pub(super) const STOPPING: u64 = MAX_COUNT << 2;
 pub(super) const PHASES: u64 = STARTING | STOPPING;
+/// The same if the holder gives way to the first pod of a new revision.
+pub(super) const ACCEPTS_CANARY: u64 = MAX_COUNT << 3;
+pub(super) const FLAGS: u64 = PHASES | ACCEPTS_CANARY;
 
 /// The content of the lease's row at the time when it was read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,6 +29,8 @@ pub(super) struct Row {
     pub(super) renewals: u64,
     /// [`STARTING`], [`STOPPING`] or 0, as of the last renewal. A single front-end reports only 0.
     pub(super) phase: u64,
+    /// As of the last renewal. False for a single front-end and for earlier releases.
+    pub(super) accepts_canary: bool,
     pub(super) token: Token,
     /// How much longer the lease is valid, by the server's clock. Zero if the lease has expired.
     pub(super) valid_for: Duration,

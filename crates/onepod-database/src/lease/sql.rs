@@ -10,7 +10,7 @@ use onepod_settings::MySql;
 
 use super::holder::Holder;
 use super::machine::Timing;
-use super::row::{MAX_COUNT, PHASES, Row};
+use super::row::{ACCEPTS_CANARY, FLAGS, MAX_COUNT, PHASES, Row};
 use super::token::Token;
 use crate::connection::mysql::{MySqlError, code};
 use crate::tables::LEASE;
@@ -33,6 +33,7 @@ pub(super) struct Lease {
     pub(super) claimant: Holder,
     /// What renewals report as [`Row::phase`].
     pub(super) phase: u64,
+    pub(super) accepts_canary: bool,
 }
 
 pub(super) enum Renewal {
@@ -50,6 +51,7 @@ impl Lease {
             token: Token::new(server.is_proxied(), timing.duration),
             claimant,
             phase: 0,
+            accepts_canary: false,
         }
     }
 
@@ -106,8 +108,9 @@ impl Lease {
         Ok(row.map(
             |(generation, beat, token, pod, place, address, since, microseconds)| Row {
                 generation,
-                renewals: beat & !PHASES,
+                renewals: beat & !FLAGS,
                 phase: beat & PHASES,
+                accepts_canary: beat & ACCEPTS_CANARY != 0,
                 token: Token(token),
                 valid_for: Duration::from_micros(microseconds.try_into().unwrap_or_default()),
                 holder: Holder {
@@ -160,7 +163,7 @@ impl Lease {
         let claim = format!(
             "UPDATE {} SET generation = generation % {MAX_COUNT} + 1, beat = 0, token = '{}', pod = '{pod}', place = '{place}', \
              address = SUBSTRING_INDEX(USER(), '@', -1), since = '{since}', valid_until = UTC_TIMESTAMP(6) + INTERVAL {} \
-             SECOND WHERE id = 1 AND generation = {} AND beat & ~{PHASES} = {} AND HEX(CONVERT(token USING utf8mb4)) = '{}'",
+             SECOND WHERE id = 1 AND generation = {} AND beat & ~{FLAGS} = {} AND HEX(CONVERT(token USING utf8mb4)) = '{}'",
             self.table,
             self.token,
             self.timing.duration.as_secs(),
@@ -177,7 +180,7 @@ impl Lease {
             "UPDATE {} SET beat = beat % {MAX_COUNT} + 1 + {}, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND \
              token = '{}'",
             self.table,
-            self.phase,
+            self.phase + if self.accepts_canary { ACCEPTS_CANARY } else { 0 },
             self.timing.duration.as_secs(),
             self.token
         );

@@ -1,16 +1,19 @@
 //! Reads what Kubernetes does with the pods of all front-ends, for process 1. It decides nothing: the lease does.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _};
 use onepod_status::routing::{PodReport, Report, Route};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::{ACTIVE, LABEL, REQUEST_TIMEOUT, Sidecar, reports};
+use super::reports::{self, Datagram};
+use super::{ACTIVE, LABEL, REQUEST_TIMEOUT, Sidecar, update};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
@@ -18,24 +21,32 @@ const INTERVAL: Duration = Duration::from_secs(2);
 pub(super) async fn report(
     sidecar: &Sidecar,
     pods: &Api<Pod>,
+    sets: &Api<StatefulSet>,
     label_error: watch::Receiver<Option<String>>,
 ) -> Infallible {
     loop {
         let read = async |name: &String| {
             let pod = timeout(REQUEST_TIMEOUT, pods.get_opt(name)).await.ok()?.ok()?;
-            Some((name.clone(), pod.as_ref().map(describe)))
+            Some((name.clone(), pod))
         };
-        let report = Report {
+        let found = join_all(sidecar.all.iter().map(read)).await;
+        let found: BTreeMap<_, _> = found.into_iter().flatten().collect();
+        let update = match found.get(&sidecar.pod) {
+            Some(Some(own)) if found.len() == sidecar.all.len() => {
+                update::read(own, &Vec::from_iter(found.values().flatten()), sets).await
+            }
+            _ => None,
+        };
+        let described = found
+            .iter()
+            .map(|(name, pod)| (name.clone(), pod.as_ref().map(describe)));
+        let routing = Report {
             own: sidecar.pod.clone(),
-            pods: join_all(sidecar.all.iter().map(read))
-                .await
-                .into_iter()
-                .flatten()
-                .collect(),
+            pods: described.collect(),
             label_error: label_error.borrow().clone(),
         };
         // Process 1 may be between two containers, and gets the next report.
-        let _ = reports::send(&report, sidecar.health.port());
+        let _ = reports::send(&Datagram { routing, update }, sidecar.health.port());
         sleep(INTERVAL).await;
     }
 }

@@ -7,10 +7,21 @@ use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 
 use onepod_status::StatusBoard;
+use onepod_status::rollout::UpdateReport;
 use onepod_status::routing::Report;
+use serde::{Deserialize, Serialize};
 
 /// In bytes; a pod takes about 150.
 const MAX_REPORT_SIZE: usize = 16 * 1024;
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Datagram {
+    #[serde(flatten)]
+    pub(super) routing: Report,
+    /// `None` leaves the last one in force.
+    #[serde(default)]
+    pub(super) update: Option<UpdateReport>,
+}
 
 /// The health port tells front-ends in one network namespace apart.
 fn address(health_port: u16) -> io::Result<SocketAddr> {
@@ -18,7 +29,7 @@ fn address(health_port: u16) -> io::Result<SocketAddr> {
 }
 
 /// Fails while process 1 does not run, or does not read.
-pub(crate) fn send(report: &Report, health_port: u16) -> io::Result<()> {
+pub(super) fn send(report: &Datagram, health_port: u16) -> io::Result<()> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
     socket
@@ -33,8 +44,13 @@ pub fn receive(health_port: u16, board: StatusBoard) -> io::Result<()> {
         let mut buffer = vec![0; MAX_REPORT_SIZE];
         loop {
             let received = socket.recv(&mut buffer).ok().and_then(|size| buffer.get(..size));
-            if let Some(report) = received.and_then(|bytes| serde_json::from_slice(bytes).ok()) {
-                board.report_routing(report);
+            if let Some(Datagram { routing, update }) =
+                received.and_then(|bytes| serde_json::from_slice(bytes).ok())
+            {
+                board.report_routing(routing);
+                if let Some(update) = update {
+                    board.report_update(update);
+                }
             }
         }
     };

@@ -10,7 +10,7 @@ use crate::guests::GuestsView;
 use crate::inventory::Inventory;
 use crate::report::StatusReport;
 use crate::storage::{StorageView, VolumeState};
-use crate::view::Status;
+use crate::view::{Status, with_line};
 use crate::zones::ZoneState;
 use crate::{DatabaseLock, Phase, Role, ServiceState};
 
@@ -83,6 +83,7 @@ impl Severity {
 pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now: Timestamp) -> Vec<Finding> {
     let status = &report.status;
     let mut found = ownership::problems(&report.ownership);
+    found.extend(failed_start(report, now));
     found.extend(volumes(&report.storage, now));
     found.extend(status.reasons.iter().map(|reason| unready(status, reason)));
     found.extend(
@@ -121,6 +122,24 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     found.extend(status.node_warning().map(|text| Warning.finding(text)));
     found.extend(start_warnings(report, now));
     found
+}
+
+/// It outlasts the rollback, which deletes the pod with its log.
+fn failed_start(report: &StatusReport, now: Timestamp) -> Option<Finding> {
+    let failure = report.checks.failed_start.as_ref()?;
+    let age = now.duration_since(failure.time);
+    let cause = with_line(&failure.cause, failure.last_line.as_deref());
+    let text = format!(
+        "A new revision could not start in {} {} ago: {}.",
+        failure.pod,
+        span(age),
+        cause.trim_end_matches('.')
+    );
+    if report.checks.is_update_stuck {
+        Some(Warning.finding(format!("{text} Roll back, or correct the values.")))
+    } else {
+        Notice.when(age < START_WARNING_TIME, text)
+    }
 }
 
 fn volumes(storage: &StorageView, now: Timestamp) -> Vec<Finding> {

@@ -51,7 +51,6 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
         let prepared = Box::pin(prepare::prepare(&settings, &paths, &board, &tools)).await;
         prepared.map(Some)
     };
-    Ok(pod
-        .run(config, Some(Restart::new(&settings, stop_of_restart)), stages)
-        .await)
+    let restart = Restart::new(&settings, &paths, stop_of_restart);
+    Ok(pod.run(config, Some(restart), stages).await)
 }

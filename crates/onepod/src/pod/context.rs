@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use one_xmlrpc::{Client, Endpoint};
 use onepod_backup::BackupError;
@@ -26,8 +27,12 @@ use onepod_supervisor::handle::Handle;
 use onepod_supervisor::services::Config;
 use onepod_supervisor::{PodReadiness, SupervisorContext};
 use tokio::sync::watch;
+use tokio::time;
 
 use super::resume::Resume;
+
+/// How long a canary waits for a moment without operations. After that, the stop waits for them as usual.
+const IDLE_TIMEOUT: Duration = Duration::from_mins(2);
 
 pub(super) struct Context {
     pub(super) settings: Settings,
@@ -163,6 +168,22 @@ impl Context {
     /// Whether oned's first start on its database is not complete.
     pub(super) fn is_bootstrapping(&self) -> bool {
         self.is_bootstrapping.load(Ordering::Relaxed)
+    }
+
+    /// Stops the services when the first pod of a new revision asks for the lease. This front-end then starts again, as a standby.
+    pub(super) async fn give_way_to_canary(self: Arc<Self>) {
+        loop {
+            self.board.canary_asked().await;
+            // Clients are still served during this wait, unlike during that of the stop.
+            let _ = time::timeout(IDLE_TIMEOUT, self.settle.wait()).await;
+            if self.board.give_way_to_canary() {
+                tracing::info!(
+                    "rollout: this front-end gives way to the new revision, and takes over again if that fails"
+                );
+                self.restarts.store(true, Ordering::Relaxed);
+                return self.handle.stop();
+            }
+        }
     }
 
     pub(super) fn restarts(&self) -> bool {

@@ -1,10 +1,10 @@
-//! Starts again in the same container: after a failed start, and when hosts were taken over.
+//! Starts again in the same container: after a failed start, when hosts were taken over, and after giving way to a new revision.
 //!
 //! Helm 4 gives up when it finds a pod of a `StatefulSet` in `CrashLoopBackOff`. That would fail the rollback of a broken upgrade, which
 //! replaces one pod after the other. So only the pod that is replaced first leaves its restarts to the kubelet.
 
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 use std::{env, fs, io};
@@ -15,6 +15,8 @@ use onepod_settings::Settings;
 use rustix::process::{Pid, Signal, getpid, kill_process_group};
 use tokio::time;
 
+use super::own_revision;
+
 /// The kubelet's backoff, which begins again after twice the longest delay.
 const MIN_DELAY: Duration = Duration::from_secs(10);
 const MAX_DELAY: Duration = Duration::from_mins(5);
@@ -24,15 +26,27 @@ pub(crate) struct Restart {
     stop: StopRequests,
     /// Otherwise this pod exits. Only process 1 can end everything that a failed start has left.
     pub(super) repeats_failed_start: bool,
+    /// The variables that name copies of the files with this start's settings.
+    own_revision: Vec<(&'static str, PathBuf)>,
 }
 
 impl Restart {
-    pub(crate) fn new(settings: &Settings, stop: StopRequests) -> Self {
+    pub(crate) fn new(settings: &Settings, paths: &Paths, stop: StopRequests) -> Self {
+        let copied = settings
+            .pod_revision()
+            .map(|_| own_revision::keep(settings, paths));
+        let own_revision = copied.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
+            tracing::warn!(
+                "rollout: after a failed upgrade, this front-end may get the new settings too: {error}"
+            );
+            Vec::new()
+        });
         let is_later = settings
             .pod_updated_first()
             .is_some_and(|first| first != onepod_os::host::name());
         Self {
             stop,
+            own_revision,
             repeats_failed_start: settings.has_standby() && is_later && getpid().is_init(),
         }
     }
@@ -40,16 +54,23 @@ impl Restart {
     pub(super) async fn after_failure(self, paths: &Paths) -> io::Result<()> {
         // This is kill(-1), which fails if the container has no other process.
         let _ = kill_process_group(Pid::INIT, Signal::KILL);
-        self.after(next_delay(&paths.restart_delay())?).await
+        self.after(next_delay(&paths.restart_delay())?, Vec::new()).await
+    }
+
+    /// Starts again at once, with the settings that have worked.
+    pub(super) async fn with_own_revision(mut self) -> io::Result<()> {
+        let variables = std::mem::take(&mut self.own_revision);
+        self.after(Duration::ZERO, variables).await
     }
 
     /// Replaces this process. Returns only if the pod is stopped meanwhile, or with an error.
-    pub(super) async fn after(mut self, delay: Duration) -> io::Result<()> {
+    async fn after(mut self, delay: Duration, variables: Vec<(&str, PathBuf)>) -> io::Result<()> {
         if time::timeout(delay, self.stop.next()).await.is_ok() {
             return Ok(());
         }
         Err(Command::new(env::current_exe()?)
             .args(env::args_os().skip(1))
+            .envs(variables)
             .exec())
     }
 }

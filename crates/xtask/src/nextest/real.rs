@@ -35,6 +35,8 @@ pub(crate) enum Part {
     Undo,
     /// The scenario in examples/production.yaml
     Production,
+    /// Good and bad upgrades of that example
+    Upgrades,
 }
 
 /// The suite of a part, with a filterset of nextest.
@@ -62,7 +64,8 @@ impl Part {
             Self::Series => Tests::Scenarios("test(/^hypervisors::restores::series::/)"),
             Self::Move => Tests::Scenarios("test(/^hypervisors::moves::/) - test(is_undone)"),
             Self::Undo => Tests::Scenarios("test(/^hypervisors::moves::/) & test(is_undone)"),
-            Self::Production => Tests::Scenarios("test(/^hypervisors::production::/)"),
+            Self::Production => Tests::Scenarios("test(/^hypervisors::production::/) - test(upgrades)"),
+            Self::Upgrades => Tests::Scenarios("test(/^hypervisors::production::/) & test(upgrades)"),
         }
     }
 }

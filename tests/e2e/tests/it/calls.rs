@@ -24,6 +24,8 @@ pub(crate) struct Calls {
     pub(crate) lost: Vec<String>,
     pub(crate) twice: Vec<String>,
     slowest_seconds: f64,
+    /// How long a client has waited in all, in calls that took more than two seconds.
+    pub(crate) away_seconds: f64,
 }
 
 pub(crate) struct Clients<'a> {
@@ -66,10 +68,11 @@ impl Clients<'_> {
             changed.and(writer.join().map_err(|_| anyhow!("the writer panicked"))?)
         })?;
         println!(
-            "  {} writes, {} failed, the slowest in {} s",
+            "  {} writes, {} failed, the slowest in {} s, {} s of waits",
             calls.accepted,
             calls.failed.len(),
-            calls.slowest_seconds
+            calls.slowest_seconds,
+            calls.away_seconds
         );
         Ok(calls)
     }

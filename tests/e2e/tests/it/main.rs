@@ -35,6 +35,7 @@ mod apply;
 mod backup;
 mod bad_upgrades;
 mod calls;
+mod canary;
 mod cases;
 mod cluster;
 mod connections;

@@ -1,5 +1,9 @@
 //! The readiness that Helm sees while two front-ends are replaced.
 
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+
+use support::http;
 use support::pod::Pod;
 
 use crate::lease::{start_standby, wait_standby};
@@ -83,4 +87,94 @@ fn only_the_pod_that_is_updated_first_exits_after_a_failed_start(bed: &mut TestB
     front_end.wait_started()?;
     bed.check_data()?;
     front_end.stop()
+}
+
+/// Does the work of the sidecar and of the kubelet once, and returns whether the kubelet finds the pod ready.
+fn probe(port: u16, position: &str) -> Result<bool> {
+    let report =
+        serde_json::json!({"own": "", "pods": {}, "label_error": null, "update": {"position": position}});
+    let socket = SocketAddr::from_abstract_name(format!("onepod-route-{port}"))?;
+    UnixDatagram::unbound()?.send_to_addr(report.to_string().as_bytes(), &socket)?;
+    let (health, kubelet) = (([127, 0, 0, 1], port).into(), [("User-Agent", "kube-probe/1.34")]);
+    Ok(http::send(health, "GET", "/readyz?standbyok", &kubelet, "")?.status == 200)
+}
+
+/// Waits for a condition during an update, in which the first pod is outdated, and the second one must not be ready.
+fn during_update(what: &str, condition: impl Fn() -> Result<bool>) -> Result<()> {
+    until(what, TIMEOUT, || {
+        let (_, canary) = (probe(8080, "Outdated"), probe(8081, "Updated"));
+        ensure!(
+            !canary.unwrap_or_default(),
+            support::wait::GiveUp("the canary is ready".to_owned())
+        );
+        ensure!(condition()?);
+        Ok(())
+    })
+}
+
+#[fault]
+fn a_killed_canary_gets_one_attempt_and_the_former_pod_keeps_its_settings(bed: &mut TestBed) -> Result<()> {
+    let mut second = prepare(bed)?;
+    bed.pod.set_config("oned: {MAX_CONN: 21}")?;
+    let mut former = bed.start_services()?;
+    fs::write(bed.pod.path("-site/config.yaml"), "oned: {MAX_CONN: 22}")?;
+    second.set("STATEFULSET_REVISION", "second");
+    fs::write(second.path("tmp/wait"), "")?;
+
+    let mut canary = bed.start_other(&mut second)?;
+    during_update("the canary's start", || Ok(canary.service("oned")?.pid.is_some()))?;
+    canary.kill()?;
+    let canary = bed.start_other(&mut second)?;
+    during_update(
+        "the former front-end",
+        || Ok(former.get("/readyz")?.status == 200),
+    )?;
+    former.expect_running()?;
+    expect(
+        &bed.call("one.system.config", &[])?,
+        &["<MAX_CONN><![CDATA[21]]>"],
+    )?;
+
+    let generation = former.status()?["lease"]["generation"].take();
+    for pod in [&former, &canary] {
+        during_update("the cause", || {
+            let status = pod.exec(&[], &["onepod", "status"])?.text();
+            Ok(status
+                .lines()
+                .take(3)
+                .any(|line| line.contains("its container was killed")))
+        })?;
+    }
+    wait_for_renewals(bed, 5)?;
+    ensure!(
+        former.status()?["lease"]["generation"] == generation,
+        "the canary has asked again"
+    );
+    ensure!(probe(8080, "Outdated")? && !probe(8081, "Updated")?);
+
+    // A rollback: Kubernetes 1.35.0 replaces only ready pods.
+    until("a ready outdated pod", TIMEOUT, || {
+        ensure!(probe(8081, "Outdated")?);
+        Ok(())
+    })?;
+    bed.check_data()
+}
+
+#[fault]
+fn a_canary_whose_oned_hangs_gives_the_lease_back(bed: &mut TestBed) -> Result<()> {
+    let mut second = prepare(bed)?;
+    let former = bed.start_services()?;
+    second.set("STATEFULSET_REVISION", "second");
+    fs::write(second.path("tmp/wait"), "")?;
+    let mut canary = bed.start_other(&mut second)?;
+    during_update("the end of the canary", || {
+        Ok(canary.output().contains("gives the lease back"))
+    })?;
+    ensure!(canary.wait()? == 1, "{}", canary.output());
+    second.expect_message(&["gives the lease back, because oned"])?;
+    during_update(
+        "the former front-end",
+        || Ok(former.get("/readyz")?.status == 200),
+    )?;
+    bed.check_data()
 }

@@ -20,6 +20,7 @@ fn row(renewals: u64, token: &str, place: &str, is_expired: bool) -> Row {
         generation: 7,
         renewals,
         phase: 0,
+        accepts_canary: false,
         token: Token(token.to_owned()),
         valid_for: if is_expired { Duration::ZERO } else { STEP },
         holder: at(place),

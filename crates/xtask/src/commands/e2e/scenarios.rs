@@ -204,7 +204,7 @@ fn needs<'a>(
             variable: "TEST_WORKERS",
             value: target.workers.as_deref().map(AsRef::as_ref),
             what: "worker nodes, which only the offline cluster has",
-            tests: "test(/^nodes::/)",
+            tests: "test(/^nodes::/) | test(=canary::series_of_controllers)",
         },
         Need {
             variable: "TEST_REAL_PACKAGES",

@@ -42,7 +42,7 @@ impl Nodes {
         each_at_once(["1", "2"], |number| self.run(&["worker", number, "up"])).map(drop)
     }
 
-    fn run(&self, arguments: &[&str]) -> Result<()> {
+    pub(crate) fn run(&self, arguments: &[&str]) -> Result<()> {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../cluster/cluster");
         process::run(
             Command::new(script)

@@ -46,6 +46,7 @@ pub(super) fn expect_true_status(release: &Release, site: &Site<'_>, past: &[Eve
         let mut findings = status.lines().skip(1).take_while(|line| !line.contains("Hosts:"));
         let is_true = |finding: &str| {
             finding.contains("No problems found")
+                || finding.contains("could not start") && past.iter().any(|event| event.is_bad_upgrade())
                 || problems.iter().any(|(problem, _)| finding.contains(problem))
         };
         ensure!(findings.all(is_true), "{status}");

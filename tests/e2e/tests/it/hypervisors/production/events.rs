@@ -7,18 +7,20 @@ use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, json};
 use support::random::word;
 
-use super::dead_hosts;
 use super::guests::poll;
 use super::site::{API, Site, TENANT_PASSWORD};
+use super::{dead_hosts, guest_backups, upgrades};
 use crate::calls::Clients;
-use crate::expect::{expect_failure, expect_words};
+use crate::expect::expect_words;
 use crate::nodes::failure::Failure;
 use crate::nodes::spread;
-use crate::release::{CONTAINER, PASSWORD, Release, merge};
+use crate::release::{CONTAINER, PASSWORD, Release};
 
-const UPGRADING: &str = include_str!("../../../../../../docs/upgrading.md");
 const RESTORE: &str = include_str!("../../../../../../docs/restore.md");
 const BACKUPS: &str = include_str!("../../../../../../docs/backups.md");
+
+/// For all handovers of a bad upgrade together.
+const MAX_AWAY_SECONDS: f64 = 60.0;
 
 /// Begins a backup, and stops its dump. restic then waits with its lock.
 const STALL_BACKUP: &str = "onepod backup now </dev/null >/dev/null 2>&1 &
@@ -27,7 +29,11 @@ until pkill -STOP -x 'mysqldump|mariadb-dump'; do sleep 0.02; done";
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Event {
     GoodUpgrade,
-    BadUpgrade,
+    MissingDriver,
+    LowMemory,
+    UnreadySidecar,
+    WaitingCalls,
+    RestoreAfterGuestBackup,
     Drain,
     KillDuringBackup,
     Drill,
@@ -37,9 +43,16 @@ pub(super) enum Event {
 }
 
 impl Event {
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const UPGRADES: [Self; 6] = [
         Self::GoodUpgrade,
-        Self::BadUpgrade,
+        Self::MissingDriver,
+        Self::LowMemory,
+        Self::UnreadySidecar,
+        Self::WaitingCalls,
+        Self::RestoreAfterGuestBackup,
+    ];
+
+    pub(super) const OPERATIONS: [Self; 6] = [
         Self::Drain,
         Self::KillDuringBackup,
         Self::Drill,
@@ -48,6 +61,10 @@ impl Event {
         Self::DeadHost,
     ];
 
+    pub(super) fn is_bad_upgrade(self) -> bool {
+        matches!(self, Self::MissingDriver | Self::LowMemory | Self::UnreadySidecar)
+    }
+
     pub(super) fn happen_beside_calls(self, release: &Release, site: &Site<'_>) -> Result<()> {
         let clients = Clients {
             node_port: API,
@@ -55,28 +72,33 @@ impl Event {
             pause: Duration::from_secs(1),
         };
         let calls = clients.write_during(release, || self.happen(release, site))?;
-        let may_fail = matches!(self, Self::BadUpgrade | Self::KillDuringBackup | Self::Restore);
+        let is_restore = matches!(self, Self::Restore | Self::RestoreAfterGuestBackup);
         ensure!(calls.twice.is_empty(), "{calls:?}");
-        ensure!(calls.failed.is_empty() || may_fail, "{calls:?}");
-        ensure!(calls.lost.is_empty() || self == Self::Restore, "{calls:?}");
+        ensure!(
+            calls.failed.is_empty() || self == Self::KillDuringBackup,
+            "{calls:?}"
+        );
+        ensure!(calls.lost.is_empty() || is_restore, "{calls:?}");
+        ensure!(
+            calls.away_seconds <= MAX_AWAY_SECONDS || !self.is_bad_upgrade(),
+            "{calls:?}"
+        );
         Ok(())
     }
 
     fn happen(self, release: &Release, site: &Site<'_>) -> Result<()> {
         match self {
-            Self::GoodUpgrade => {
-                upgrade(site, UPGRADING, &json!({"MONITORING_INTERVAL_MARKET": 601}))?;
-                ensure!(release.config("MONITORING_INTERVAL_MARKET")? == "601");
-                Ok(())
-            }
-            Self::BadUpgrade => {
-                let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
-                // A bad upgrade uses up the whole timeout.
-                let page = UPGRADING.replace("--timeout 15m", "--timeout 3m");
-                let upgraded = upgrade(site, &page, &json!({"VM_MAD[NAME=site]": driver}));
-                expect_failure(upgraded, &["has been rolled back", "StatefulSet"])?;
-                ensure!(release.helm.status()? == "deployed");
-                release.login()
+            Self::GoodUpgrade => upgrades::good(release, site),
+            Self::MissingDriver => upgrades::missing_driver(release, site),
+            Self::LowMemory => upgrades::low_memory(release, site),
+            Self::UnreadySidecar => upgrades::unready_sidecar(release, site),
+            Self::WaitingCalls => upgrades::release_waiting_calls(release),
+            Self::RestoreAfterGuestBackup => {
+                undo_mistake(release, site, || guest_backups::back_up(release, site))?;
+                poll("a repaired recovery", || {
+                    site.shell.run("kubectl opennebula recover repair")
+                })?;
+                guest_backups::back_up(release, site)
             }
             Self::Drain => {
                 let active = release.front_end()?;
@@ -91,7 +113,7 @@ impl Event {
                 back_up(site)
             }
             Self::Rotation => rotate(release),
-            Self::Restore => undo_mistake(release, site),
+            Self::Restore => undo_mistake(release, site, || Ok(())),
             Self::DeadHost => dead_hosts::lose_first_host(release, site),
         }
     }
@@ -99,21 +121,6 @@ impl Event {
 
 fn back_up(site: &Site<'_>) -> Result<()> {
     site.shell.run("kubectl opennebula backup now").map(drop)
-}
-
-/// Writes the installed values with these changes to `values.yaml`.
-fn write_values(site: &Site<'_>, changes: &Value) -> Result<()> {
-    let installed = site
-        .shell
-        .run("helm get values opennebula --namespace opennebula --output json")?;
-    let mut values = serde_json::from_str(&installed)?;
-    merge(&mut values, changes);
-    site.shell.write("values.yaml", &values.to_string())
-}
-
-fn upgrade(site: &Site<'_>, page: &str, oned: &Value) -> Result<String> {
-    write_values(site, &json!({"config": {"oned": oned}}))?;
-    site.play(page, "## Upgrade a release", "")
 }
 
 fn kill_during_backup(release: &Release, site: &Site<'_>) -> Result<()> {
@@ -163,14 +170,15 @@ fn rotate(release: &Release) -> Result<()> {
     Ok(())
 }
 
-/// The newest backup has the mistake already.
-fn undo_mistake(release: &Release, site: &Site<'_>) -> Result<()> {
+/// The newest backup has the mistake already, and what happens `meanwhile`.
+fn undo_mistake(release: &Release, site: &Site<'_>, meanwhile: impl FnOnce() -> Result<()>) -> Result<()> {
     release.exec(&["onetemplate", "clone", "web", "precious"])?;
     back_up(site)?;
     let time = release.exec(&["date", "+%F %T"])?;
     release.exec(&["onetemplate", "delete", "precious"])?;
+    meanwhile()?;
     back_up(site)?;
-    write_values(site, &json!({}))?;
+    site.write_values(&json!({}))?;
     let page = RESTORE
         .replace("2026-12-24 18:00", time.trim())
         .replace("```sh", "```");

@@ -45,6 +45,16 @@ pub(super) fn back_up_and_restore(release: &Release, site: &Site<'_>) -> Result<
     })
 }
 
+/// Makes one more backup of the guest.
+pub(super) fn back_up(release: &Release, site: &Site<'_>) -> Result<()> {
+    let ids = || anyhow::Ok(show(release, "vm", GUEST)?["BACKUPS"]["BACKUP_IDS"].take());
+    let before = ids()?;
+    site.play(PAGE, "## Back up a guest", &format!("VM={GUEST}"))?;
+    booted(release, site, GUEST)?;
+    ensure!(ids()? != before, "the guest has no new backup");
+    Ok(())
+}
+
 /// restic fails on the guest's host. The guest's owner can read the attribute `ERROR` and the log.
 pub(super) fn fail(release: &Release, site: &Site<'_>) -> Result<()> {
     let address = booted(release, site, GUEST)?.host;

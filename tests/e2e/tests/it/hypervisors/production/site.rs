@@ -16,7 +16,7 @@ use crate::external_database::{self, SERVER};
 use crate::hypervisors::{Host, Hosts, address, disks, node, shared_folder};
 use crate::nodes::create_volume;
 use crate::nodes::failure::Nodes;
-use crate::release::{FRONT_END, Release};
+use crate::release::{FRONT_END, Release, merge};
 use crate::shell::Shell;
 
 const EXAMPLE: &str = include_str!("../../../../../../examples/production.yaml");
@@ -174,6 +174,16 @@ impl<'a> Site<'a> {
             .replace("clusters: [default]", "clusters: [production]")
             .replace("\n\n```\n", &format!("\n\n```\n{variables}\n"));
         self.shell.play(&page, heading)
+    }
+
+    /// Writes the installed values with these changes to `values.yaml`.
+    pub(super) fn write_values(&self, changes: &Value) -> Result<()> {
+        let installed = self
+            .shell
+            .run("helm get values opennebula --namespace opennebula --output json")?;
+        let mut values = serde_json::from_str(&installed)?;
+        merge(&mut values, changes);
+        self.shell.write("values.yaml", &values.to_string())
     }
 
     /// The folder of the first host's BMC.
