@@ -10,6 +10,23 @@ port: {{ regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (ternary "44
 {{- end -}}
 {{- end -}}
 
+{{/*
+The namespace of a host that may be a Service: NAME, NAME.NAMESPACE, or a name with NAMESPACE.svc and any cluster domain. Empty for other hosts.
+A host such as nas.lan has the second form too, and names a namespace that does not exist. Call with a dict: root, host.
+*/}}
+{{- define "opennebula.serviceNamespace" -}}
+{{- $host := toString .host | lower -}}
+{{- $label := "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?" -}}
+{{- $suffix := regexFind (printf "[.]%s[.]svc([.]|$)" $label) $host -}}
+{{- if $suffix -}}
+{{- index (splitList "." $suffix) 1 -}}
+{{- else if regexMatch (printf "^%s[.]%s$" $label $label) $host -}}
+{{- splitList "." $host | last -}}
+{{- else if and (regexMatch (printf "^%s$" $label) $host) (ne $host "localhost") -}}
+{{- .root.Release.Namespace -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The variables with a proxy in extraEnv and services.environment, as YAML list. */}}
 {{- define "opennebula.proxyVariables" -}}
 {{- $variables := include "opennebula.tpl" (dict "root" . "value" .Values.extraEnv) | fromYamlArray -}}

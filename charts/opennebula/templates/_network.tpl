@@ -157,7 +157,32 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
       protocol: TCP
 {{- else -}}
 {{- include "opennebula.egress.server" .Values.externalDatabase }}
+{{- with include "opennebula.egress.service" (dict "root" . "host" .Values.externalDatabase.host) }}{{ nindent 0 . }}{{ end }}
 {{- end }}
+{{- end -}}
+
+{{/* The rule for a backup repository behind a Service; empty for any other. */}}
+{{- define "opennebula.egress.repositoryService" -}}
+{{- include "opennebula.egress.service" (dict "root" . "host" (include "opennebula.repository.host" .)) -}}
+{{- end -}}
+
+{{/*
+The rule for the pods behind a Service; empty if the host cannot be one. It needs a selector, because for Cilium an ipBlock matches no pod.
+Policies see the pod's labels and port, and the Service's name tells neither, so the rule has the whole namespace. Only front-ends are left
+out, which a drill's oned must not reach. Call with a dict: root, host.
+*/}}
+{{- define "opennebula.egress.service" -}}
+{{- with include "opennebula.serviceNamespace" . -}}
+- to:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: {{ quote . }}
+      podSelector:
+        matchExpressions:
+          - {key: app.kubernetes.io/component, operator: NotIn, values: [front-end, api-proxy]}
+  ports:
+    - protocol: TCP
+{{- end -}}
 {{- end -}}
 
 {{/* The rule for connections to networkPolicy.hypervisors. */}}

@@ -71,6 +71,12 @@ the objects of the release exist, so Secrets and ConfigMaps of the user are opti
 {{- dict "volumeMounts" $mounts "volumes" $volumes | toYaml -}}
 {{- end -}}
 
+{{/* The host in backup.repository; empty for a volume, for gs: and azure:, and for an IPv6 address. */}}
+{{- define "opennebula.repository.host" -}}
+{{- $address := "^(s3|rest|sftp):(https?:)?(//)?([^/]*@)?([^/:\\[]*).*$" -}}
+{{- if regexMatch $address .Values.backup.repository }}{{ regexReplaceAll $address .Values.backup.repository "${5}" }}{{ end -}}
+{{- end -}}
+
 {{/*
 The front-end's rules that can lead to the repository. Of an address in a Secret, not even the port is known. Call with a dict: root, and
 ports: further ones on the web.
@@ -95,6 +101,7 @@ ports: further ones on the web.
 {{- include "opennebula.egress.web" . }}
 {{- include "opennebula.egress.hypervisors" . }}
 {{- end }}
+{{- with include "opennebula.egress.repositoryService" . }}{{ nindent 0 . }}{{ end }}
 {{ include "opennebula.egress.proxy" . }}
 {{- with .Values.networkPolicy.extraEgress }}
 {{ toYaml . }}

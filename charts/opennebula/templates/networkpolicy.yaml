@@ -92,6 +92,10 @@ spec:
           protocol: UDP
     {{- end }}
     {{- include "opennebula.egress.web" $ | trim | nindent 4 }}
+    {{- with include "opennebula.egress.repositoryService" $ }}
+    # The repository for backups, if it is a Service
+    {{- nindent 4 . }}
+    {{- end }}
     {{- include "opennebula.egress.proxy" $ | trim | nindent 4 }}
     {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.address" $ | fromYaml).from "loadBalancer") }}
     # The Kubernetes API, for the address of the load balancer or the label of the active pod.

@@ -13,6 +13,7 @@ mod api_server;
 mod backups;
 mod cache;
 mod checksum;
+mod cilium;
 mod clusters;
 mod commands;
 mod compose;
