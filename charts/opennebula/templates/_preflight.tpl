@@ -208,6 +208,17 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- dict "volumes" $sorted "mounts" $mounts | toJson -}}
 {{- end -}}
 
+{{/*
+The warning of crates/onepod-kubernetes/src/preflight/version.rs, for a Job that cannot ask the API server. Asking is better, because
+`helm template` assumes a version, and a rollback runs the Job as it was rendered for an earlier cluster.
+*/}}
+{{- define "opennebula.preflight.versionWarning" -}}
+{{- $version := .Capabilities.KubeVersion.Version -}}
+{{- if and (not .Values.jobs.rbac) (regexMatch "^v?1[.]35[.][0-3]([^0-9]|$)" $version) -}}
+Kubernetes {{ $version }} never replaces a StatefulSet's pod that is not ready, such as one that has failed or is in maintenance mode. After an upgrade or a rollback has been applied, delete the pod that is not ready with `kubectl delete pod`. Kubernetes 1.35.4 corrects this.
+{{- end -}}
+{{- end -}}
+
 {{/* The variables of files/preflight.sh. */}}
 {{- define "opennebula.preflight.env" -}}
 {{- $later := include "opennebula.preflight.later" . | splitList " " -}}
@@ -215,7 +226,7 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- if .skipsComparison }}
 - {name: PREFLIGHT_SKIPS_COMPARISON, value: "yes"}
 {{- end }}
-{{- with include "opennebula.warnings" . }}
+{{- with list (include "opennebula.warnings" .) (include "opennebula.preflight.versionWarning" .) | compact | join "\n" }}
 - {name: PREFLIGHT_WARNINGS, value: {{ toJson . }}}
 {{- end }}
 {{- if and (contains "k3s" .Capabilities.KubeVersion.Version) (include "opennebula.preflight.balancers" .) }}

@@ -52,6 +52,10 @@ rules:
   {{- if include "opennebula.preflight.balancers" . }}
   - {apiGroups: [""], resources: [services], verbs: [list]}
   {{- end }}
+  {{- /* Helm can grant only what its own account has, and the account of an installed release may lack this. */}}
+  {{- if .Release.IsInstall }}
+  - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
+  {{- end }}
   # Only for a dry run.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -19,6 +19,8 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 
+use crate::namespace::Namespace;
+
 pub(crate) const NAMESPACE: &str = "cloud";
 
 /// Resource and name of an object.
@@ -82,6 +84,7 @@ impl ApiServer {
         let router = Router::new()
             .route(&format!("{objects}/{{name}}"), get(read).patch(patch))
             .route(&objects, get(follow).post(create))
+            .route("/version", get(version))
             .with_state(server.clone());
         tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
         server
@@ -89,6 +92,18 @@ impl ApiServer {
 
     pub(crate) fn url(&self) -> String {
         format!("http://{}", self.address)
+    }
+
+    /// A client for the namespace.
+    pub(crate) fn namespace(&self) -> Namespace {
+        Namespace {
+            client: crate::client::connect(config(&self.url())).unwrap(),
+            name: NAMESPACE.to_owned(),
+        }
+    }
+
+    pub(crate) fn put_version(&self, version: &str) {
+        self.write("version", "", json!({"gitVersion": version}));
     }
 
     fn get(&self, resource: &str, name: &str) -> Option<Value> {
@@ -213,6 +228,11 @@ impl ApiServer {
     }
 }
 
+async fn version(State(server): State<ApiServer>) -> Result<Json<Value>, Refusal> {
+    let version = server.get("version", "");
+    version.map(Json).ok_or_else(|| refuse(404, "no version"))
+}
+
 async fn read(
     State(server): State<ApiServer>,
     Path((resource, name)): Path<Key>,
@@ -270,13 +290,20 @@ async fn patch(
     Ok(Json(server.write(&resource, &name, object)).into_response())
 }
 
-/// Sends the events since the version that the client names, each once and in order.
+/// Lists the objects, or sends the events since the version that the client names, each once and in order.
 async fn follow(
     State(server): State<ApiServer>,
     Path(resource): Path<String>,
     Query(query): Query<BTreeMap<String, String>>,
     uri: Uri,
 ) -> Result<Response, Refusal> {
+    if !query.contains_key("watch") {
+        server.begin("LIST", &uri)?;
+        let store = server.store.lock().unwrap();
+        let objects = store.objects.iter().filter(|((of, _), _)| *of == resource);
+        let items: Vec<_> = objects.map(|(_, object)| object).collect();
+        return Ok(Json(json!({"items": items})).into_response());
+    }
     server.begin("WATCH", &uri)?;
     assert_eq!(query["watch"], "true");
     assert!(query.contains_key("timeoutSeconds"), "{query:?}");

@@ -126,6 +126,18 @@ impl Namespace {
         Ok(String::from_utf8_lossy(&output).into_owned())
     }
 
+    /// The API server's version, such as `v1.34.3+k3s1`. Every account may read it.
+    pub(crate) async fn server_version(&self) -> Result<String, RequestError> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Version {
+            git_version: String,
+        }
+        let request = hyper::Request::get("/version").body(Vec::new());
+        let version: Version = parse(&self.send(request.map_err(request::Error::BuildRequest)).await?)?;
+        Ok(version.git_version)
+    }
+
     fn requests<K: Object>(&self) -> Request {
         Request::new(K::url_path(&(), Some(&self.name)))
     }

@@ -2,7 +2,8 @@
 //!
 //! 1. Does the new release keep the cloud's data? `data` compares where both releases have it.
 //! 2. Would the new pods work? A StatefulSet deletes its pod before it creates the next one, so `admission`, `database` and `trial` try them
-//!    first. Pods that are not ready are not protected in this way, because an upgrade must be able to repair them.
+//!    first. Pods that are not ready are not protected in this way, because an upgrade must be able to repair them. Where no StatefulSet
+//!    exists yet, `installation` tries only the admission.
 //!
 //! `cluster` reads all objects into an `Upgrade`, on which the decisions are pure functions. The data check refuses if it cannot
 //! look. A trial refuses only what is certain, and otherwise warns.
@@ -34,16 +35,19 @@ mod database;
 mod datastores;
 #[cfg(test)]
 mod fixture;
+mod installation;
 mod installed_files;
 mod objects;
 mod outcome;
 mod quantity;
 mod references;
+mod rejection;
 mod release;
 mod resources;
 mod ssh_port;
 mod trial;
 mod upgrade;
+mod version;
 mod workload;
 mod zone;
 
@@ -149,6 +153,7 @@ async fn check(
         }
         read => read?,
     };
+    report.conclude(version::check(&namespace).await)?;
     let settings = match scope {
         Scope::All(settings) | Scope::WithoutLogin(settings) => Some(settings),
         Scope::Data(settings) => settings,
@@ -170,7 +175,14 @@ async fn check(
     if release.has_inventory() {
         report.conclude(Box::pin(check_data(&upgrade, &login, &trials, &namespace, paths, report)).await)?;
     }
-    if matches!(scope, Scope::Data(_)) || release.inventory.skips_trials {
+    if release.inventory.skips_trials {
+        return Ok(());
+    }
+    // This includes the pod of maintenance mode, with which a migration begins.
+    if release.has_inventory() {
+        report.conclude(Box::pin(installation::check(&upgrade, &job, &namespace)).await?)?;
+    }
+    if matches!(scope, Scope::Data(_)) {
         return Ok(());
     }
     let mut replacements = cluster::replacements(&upgrade, &namespace).await?;

@@ -5,12 +5,17 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use kube::api::PostParams;
 
-use super::Finding;
 use super::quantity::{ROUNDING, quantity};
 use super::resources::amount;
 use super::upgrade::Replacement;
+use super::{Finding, rejection};
 use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};
+
+pub(super) const DRY_RUN: PostParams = PostParams {
+    dry_run: true,
+    field_manager: None,
+};
 
 /// Creates the pod in a dry run, and notes what admission has made of it. `job` is the preflight's own pod.
 pub(super) async fn admit(
@@ -27,24 +32,21 @@ pub(super) async fn admit(
         spec: Some(replacement.pod(0)),
         status: None,
     };
-    let dry_run = PostParams {
-        dry_run: true,
-        field_manager: None,
-    };
     let running: Vec<_> = replacement
         .running
         .values()
         .filter_map(|pod| pod.spec.as_ref())
         .collect();
-    match namespace.create(&pod, &dry_run).await {
+    match namespace.create(&pod, &DRY_RUN).await {
         Ok(admitted) => replacement.admitted = admitted.spec,
         Err(RequestError::Status(403, message))
             if message.contains("exceeded quota") && fits_quota(&message, &running, job.spec.as_ref()) => {}
         Err(RequestError::Status(400 | 403 | 422, message))
             if !message.contains("cannot create resource") =>
         {
+            let remedy = rejection::remedy(&message, replacement.new, namespace).await;
             return Ok(Some(Finding::Refusal(format!(
-                "The new pod of {name} could not start: {message}"
+                "The new pod of {name} could not start: {message}\n{remedy}"
             ))));
         }
         Err(error) => return Err(error),
@@ -54,6 +56,12 @@ pub(super) async fn admit(
 
 /// Whether the quota that has refused a pod with `message` has room for one in place of each `running` pod, once the Job has ended.
 fn fits_quota(message: &str, running: &[&PodSpec], job: Option<&PodSpec>) -> bool {
+    let places: Vec<_> = running.iter().copied().map(Some).collect();
+    has_room(message, &places, job)
+}
+
+/// The same for places of which some have no pod yet.
+pub(super) fn has_room(message: &str, places: &[Option<&PodSpec>], job: Option<&PodSpec>) -> bool {
     let amounts = |label| {
         let list = message
             .split_once(label)
@@ -70,8 +78,8 @@ fn fits_quota(message: &str, running: &[&PodSpec], job: Option<&PodSpec>) -> boo
     let limited = amounts("limited: ");
     amounts("requested: ").iter().all(|(name, requested)| {
         let mut needed = used.get(name).unwrap_or(&0.0) - job.map_or(0.0, |job| amount(job, name));
-        running.iter().all(|old| {
-            needed += requested - amount(old, name);
+        places.iter().all(|old| {
+            needed += requested - old.map_or(0.0, |old| amount(old, name));
             limited.get(name).is_none_or(|limit| needed <= limit + ROUNDING)
         })
     })

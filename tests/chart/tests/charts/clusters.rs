@@ -62,6 +62,41 @@ fn a_chart_that_cannot_see_the_cluster_leaves_port_22_to_the_preflight() {
     }
 }
 
+/// A Job with a Role asks the API server instead.
+#[test]
+fn a_preflight_without_a_role_warns_of_kubernetes_that_replaces_no_unready_pod() {
+    for (version, warns) in [
+        ("1.35.0", true),
+        ("v1.35.3+k3s1", true),
+        ("v1.35.2-eks-0a1b2c3", true),
+        ("1.35.4", false),
+        ("1.35.12", false),
+    ] {
+        for manifests in templates(&["--kube-version", version], &json!({"jobs": {"rbac": false}})) {
+            let objects = objects(&manifests.unwrap());
+            for name in ["opennebula-preflight", "opennebula-preflight-rollback"] {
+                let pod = find(&objects, "Job", name).pod().unwrap().to_string();
+                assert_eq!(
+                    pod.contains("delete the pod that is not ready"),
+                    warns,
+                    "{version}: {name}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn only_an_installation_grants_the_preflight_a_look_at_limits() {
+    for (flags, is_granted) in [(&[][..], true), (&["--is-upgrade"], false)] {
+        for manifests in templates(flags, &json!({})) {
+            let objects = objects(&manifests.unwrap());
+            let rules = find(&objects, "Role", "opennebula-preflight").at("/rules");
+            assert_eq!(rules.to_string().contains("limitranges"), is_granted, "{rules}");
+        }
+    }
+}
+
 #[test]
 fn k3s_gets_a_load_balancer_that_is_confirmed_or_not_its_own() {
     for values in [

@@ -254,7 +254,7 @@ fn every_job_is_configurable_alike() {
 fn the_documented_values_for_a_quota_limit_every_container() {
     let page = crate::text("docs/cluster-policies.md");
     let block = page
-        .split_once("ResourceQuota")
+        .split_once("## Under a ResourceQuota")
         .unwrap()
         .1
         .split("```yaml\n")

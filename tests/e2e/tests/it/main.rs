@@ -56,6 +56,7 @@ mod helm;
 mod hypervisors;
 mod ingress;
 mod install;
+mod limit_range;
 mod maintenance;
 mod migration;
 mod moved;
