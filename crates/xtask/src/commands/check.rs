@@ -22,6 +22,7 @@ use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{HELM, HELM3, NEXTEST, PROMTOOL, Tool, any_helm, helms};
+pub(crate) use languages::lint_slow_go;
 use lint::Install;
 pub(crate) use lint::clippy;
 

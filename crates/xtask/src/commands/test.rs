@@ -52,6 +52,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope, parts: &[real::Part]) -> Result<Exi
         Scope::All => {
             check::clippy(repo, &mut progress);
             check::semver::check(repo, &mut progress);
+            progress.check("Go of the StatefulSet controller", || check::lint_slow_go(repo));
             let repo = &repo.optimized();
             system(repo, &mut progress)?;
             suite::test_image(repo, Engine::Containerd.step(), &mut progress, |image| {

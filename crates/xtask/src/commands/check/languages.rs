@@ -13,6 +13,9 @@ use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool, UNOPTIMIZED
 
 const EXEMPT: &str = include_str!("../../../../../.config/lint-exempt.txt");
 
+/// The linter compiles what a package imports, which here is a large part of Kubernetes. Only `make test-all` takes that time.
+const SLOW_GO_FILE: &str = "cluster/statefulset-controller/main.go";
+
 /// `ESLint`'s recommended rules, from the packages that it depends on. It ignores a script without an extension unless `files` matches.
 const ESLINT_CONFIG: &str = "const { node, browser } = require.main.require('globals');
 module.exports = [require.main.require('@eslint/js').configs.recommended,
@@ -30,7 +33,7 @@ const LINTERS: [Linter; 5] = [
         name: "Go",
         tool: GOLANGCI_LINT,
         run: lint_go,
-        applies: |source| is_written_in(source, &["go"], "go"),
+        applies: |source| is_written_in(source, &["go"], "go") && source.path != SLOW_GO_FILE,
     },
     Linter {
         name: "Python",
@@ -83,6 +86,12 @@ pub(super) fn plan(sources: &[Source]) -> Vec<(Linter, Vec<&str>)> {
         (!paths.is_empty()).then_some((linter, paths))
     };
     LINTERS.into_iter().filter_map(with_files).collect()
+}
+
+/// Lints the Go code that [`plan`] leaves out.
+pub(crate) fn lint_slow_go(repo: &Repo) -> Result<()> {
+    GOLANGCI_LINT.install(repo)?;
+    lint_go(repo, &[SLOW_GO_FILE])
 }
 
 fn exempt() -> impl Iterator<Item = &'static str> {
@@ -139,6 +148,7 @@ mod tests {
         let sources = [
             ("tests/registry/main.go", ""),
             ("tests/registry/faults.go", ""),
+            (SLOW_GO_FILE, ""),
             ("image/tool", "#!/usr/bin/env python3\n"),
             ("tests/e2e/scripts/two.py", ""),
             ("crates/hook", "#!/usr/bin/ruby -w\n"),
