@@ -13,6 +13,7 @@ use onepod_os::process::tool::Tools;
 use onepod_settings::auth;
 use onepod_settings::backup::OPTIONAL_DIRECTORIES;
 use onepod_settings::{Backup, Database, Settings};
+use onepod_status::view::RepositoryState;
 use onepod_status::{BackupView, StatusBoard};
 use tokio::sync::Mutex;
 
@@ -26,6 +27,7 @@ use crate::repository::{drill_results, used_ids};
 use crate::restore::volume;
 use crate::{BackupError, cloud_id, configured, dump, guest_folders};
 
+pub mod last_backup;
 pub(crate) mod retention;
 pub mod status;
 
@@ -175,6 +177,7 @@ impl Backups {
             view.added_bytes = added;
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
         })?;
+        self.board.set_backup_repository(RepositoryState::Read);
         status::share(&settings, &self.paths, &self.board).await;
         // Each run of restic spends half a second on deriving its key, and the retention needs up to four runs.
         if is_frequent && !is_first_of_hour {
@@ -210,20 +213,22 @@ impl Backups {
         Ok(Restic::new(configured(settings)?, paths, &self.tools)?.with_writer(Writer { settings, paths }))
     }
 
+    /// Whether the status is about this repository.
+    fn shows(&self, backup: &Backup) -> bool {
+        let shown = self.board.backup();
+        shown.is_some_and(|view| view.repository == backup.repository.location())
+    }
+
     /// Creates the repository at its first use, and waits until the repository can be written. After a first
     /// successful backup, a missing repository is an error, because somebody has deleted the backups.
     async fn open(&self, restic: &Restic<'_>, settings: &Settings) -> Result<(), BackupError> {
         let backup = configured(settings)?;
         // The repository's address may have changed in a Secret. The status must show the new repository.
-        if self
-            .board
-            .backup()
-            .is_none_or(|view| view.repository != backup.repository.location())
-        {
+        if !self.shows(backup) {
             status::publish(backup, &self.paths, &self.board);
         }
         status::share(settings, &self.paths, &self.board).await;
-        if self.board.backup().is_none_or(|view| view.last_success.is_none()) {
+        if !status::is_repository_used(&self.paths, &self.board) {
             restic.create_if_missing().await?;
         }
         // A backup can also be waiting behind the check.

@@ -14,7 +14,7 @@ use onepod_os::format;
 use onepod_status::InstallationView;
 use serde::{Deserialize, Serialize};
 
-use crate::repository::list::{CLONE_TAG, Entry};
+use crate::repository::list::{CLONE_TAG, EARLIER, Entry};
 
 pub mod replacement;
 pub mod requests;
@@ -147,6 +147,16 @@ impl Installation {
     /// A front-end removes only such backups when they expire.
     pub(crate) fn owns(&self, backup: &Entry) -> bool {
         backup.installation == self.id || backup.is_in(&self.adopted)
+    }
+
+    /// Whether the backup is of this database. An inherited backup is not: it lacks what a restore or import has brought.
+    pub(crate) fn has_made(&self, backup: &Entry) -> bool {
+        backup.installation == self.id || (!self.has_predecessor() && self.owns(backup))
+    }
+
+    /// Whether this database continues another installation. [`EARLIER`] is this database before it had an id.
+    pub(crate) fn has_predecessor(&self) -> bool {
+        self.restored_from.is_some() || self.adopted.keys().any(|id| id != EARLIER)
     }
 
     pub fn setback(&self) -> Option<&Setback> {

@@ -20,7 +20,7 @@ use crate::installation::Installation;
 use crate::installation::replacement::with_deletions;
 use crate::installation::requests::RequestState;
 use crate::repository::list::{self, Entry};
-use crate::repository::restic::Snapshot;
+use crate::repository::restic::{Snapshot, Statistics};
 use crate::repository::select::Requester;
 use crate::restore::decision::{self, Content, Decision, Facts, Plan};
 
@@ -346,6 +346,7 @@ impl World {
         self.objects.insert(id.clone(), own.objects.clone());
         self.backups.push(
             Snapshot {
+                summary: Statistics::default(),
                 id,
                 time: self.now,
                 tags,

@@ -12,6 +12,8 @@ use crate::{ObjectKind, StatusBoard};
 #[serde(default)]
 #[non_exhaustive]
 pub struct ChecksView {
+    /// Whether the repository has confirmed the last backup in the field `backup`.
+    pub backup_repository: crate::view::RepositoryState,
     pub progress: ProgressView,
     pub trends: TrendsView,
     pub files: FilesView,

@@ -10,7 +10,7 @@ use crate::checks::{FilesView, ProgressView};
 use crate::inventory::{HostCounts, Inventory, MAX_MEASUREMENT_AGE, VmCounts};
 use crate::report::StatusReport;
 use crate::storage::StorageView;
-use crate::view::Status;
+use crate::view::{RepositoryState, Status};
 
 mod findings;
 
@@ -56,7 +56,8 @@ impl Summary {
             ),
             (
                 "Last backup",
-                last_backup(&report.status, now) + &unsaved(&report.checks.files),
+                last_backup(&report.status, report.checks.backup_repository, now)
+                    + &unsaved(&report.checks.files),
             ),
             ("Free space", free_space(&report.storage, inventory, now)),
         ];
@@ -150,12 +151,18 @@ fn by_state(counts: &[(usize, &str)]) -> String {
     }
 }
 
-fn last_backup(status: &Status, now: Timestamp) -> String {
+fn last_backup(status: &Status, repository: RepositoryState, now: Timestamp) -> String {
+    let restored_from = status
+        .installation
+        .as_ref()
+        .and_then(|own| own.restored_from.as_ref());
     match &status.backup {
-        Some(backup) => backup.last_success.map_or_else(
-            || "none yet".to_owned(),
-            |time| format!("{} ago", span(now.duration_since(time))),
-        ),
+        Some(backup) => match (backup.last_success, repository, restored_from) {
+            (Some(time), ..) => format!("{} ago{}", span(now.duration_since(time)), repository.remark()),
+            (None, RepositoryState::Read, Some(id)) => format!("none yet (restored from backup {id})"),
+            (None, RepositoryState::Read, None) => "none yet".to_owned(),
+            (None, ..) => format!("{UNKNOWN}{}", repository.remark()),
+        },
         None if status.phase == Phase::Running => "none, because backups are not configured".to_owned(),
         // The state of the backups is published only after the stages.
         None => UNKNOWN.to_owned(),

@@ -14,7 +14,7 @@ use crate::zones::ZoneView;
 mod backup;
 mod database;
 
-pub use backup::{BackupView, DrillView, InstallationView};
+pub use backup::{BackupView, DrillView, InstallationView, RepositoryState};
 pub use database::{DatabaseLock, DatabaseView, LeaseView, TakeoverReason, TakeoverView};
 
 words! {

@@ -1,6 +1,6 @@
 //! Keeps the status of this front-end's backups, such as the time of the last success, for the HTTP endpoint
 //! `/status` and the metrics. The status is also saved on the volume and in a database server, so that the next pod
-//! shows it too.
+//! shows it too. [`super::last_backup`] corrects it from the repository.
 
 use std::time::Duration;
 
@@ -9,32 +9,107 @@ use jiff::tz::TimeZone;
 use onepod_database::installation::{self as row, Detail};
 use onepod_os::error::BoxError;
 use onepod_os::files::FileError;
-use onepod_os::files::versioned;
+use onepod_os::files::versioned::{self, Versioned};
 use onepod_os::paths::Paths;
 use onepod_settings::{Backup, Database, MySql, Settings};
+use onepod_status::view::RepositoryState;
 use onepod_status::{BackupView, StatusBoard};
+use serde::{Deserialize, Serialize};
+use tokio::sync::Mutex;
 
-/// Loads the backup status that earlier pods have saved on the volume, for the HTTP endpoint `/status`. If
-/// the saved status is missing or belongs to another repository, the new status has no backup.
+use crate::installation::Installation;
+
+/// Two exchanges at once could leave the older status in the database.
+static EXCHANGE: Mutex<()> = Mutex::const_new(());
+
+/// The status as it is saved. Earlier releases read it as a [`BackupView`], and save it without the other fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Report {
+    #[serde(flatten)]
+    view: BackupView,
+    /// The id of the installation whose last backup this is.
+    #[serde(default)]
+    installation: Option<String>,
+    /// Whether a backup to this repository has succeeded here, also one of a replaced installation.
+    #[serde(default)]
+    is_used: bool,
+}
+
+impl Versioned for Report {
+    const NAME: &'static str = BackupView::NAME;
+    const VERSION: u32 = BackupView::VERSION;
+}
+
+impl Report {
+    /// Drops the last backup if it may be that of another installation. The check and the drill are about the repository, and stay.
+    fn for_installation(mut self, own: Option<&Installation>) -> Self {
+        self.is_used |= self.view.last_success.is_some();
+        let is_foreign = own.is_some_and(|own| match &self.installation {
+            Some(id) => *id != own.id,
+            None => own.has_predecessor(),
+        });
+        if is_foreign {
+            clear_backup(&mut self.view);
+            // Otherwise the first backup of the new installation would be overdue at once.
+            self.view.configured = Timestamp::now();
+        }
+        self
+    }
+}
+
+/// Each start saves the record on the volume, and reports a damaged one.
+pub(super) fn own_installation(paths: &Paths) -> Option<Installation> {
+    versioned::load(&paths.installation()).ok().flatten()
+}
+
+/// Loads the backup status that earlier pods have saved on the volume, for the HTTP endpoint `/status`. If the saved status is
+/// missing or belongs to another repository or installation, the last backup is unknown until the repository is read.
 pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
     let repository = backup.repository.location();
-    let kept = versioned::load::<BackupView>(&paths.backup_report()).unwrap_or_else(|error| {
+    let kept = versioned::load::<Report>(&paths.backup_report()).unwrap_or_else(|error| {
         tracing::warn!("backup: {error}; the report begins again");
         None
     });
-    let mut view = kept
-        .filter(|kept| kept.repository == repository)
-        .unwrap_or_else(|| BackupView {
+    let mut view = match kept.filter(|kept| kept.view.repository == repository) {
+        Some(kept) => kept.for_installation(own_installation(paths).as_ref()).view,
+        None => BackupView {
             repository,
             configured: Timestamp::now(),
             ..BackupView::default()
-        });
+        },
+    };
     // A pod that was killed during a backup has saved that backup as running, which is no longer true.
     view.running = None;
     set_due(&mut view, backup);
-    if let Err(error) = save(view, paths, board) {
+    board.set_backup_repository(RepositoryState::Unread);
+    if let Err(error) = save(report_of(view, paths), paths, board) {
         tracing::warn!("backup: {error}");
     }
+}
+
+fn report_of(view: BackupView, paths: &Paths) -> Report {
+    let kept = versioned::load::<Report>(&paths.backup_report()).ok().flatten();
+    let was_used = kept.is_some_and(|kept| {
+        kept.view.repository == view.repository && (kept.is_used || kept.view.last_success.is_some())
+    });
+    Report {
+        installation: own_installation(paths).map(|own| own.id),
+        is_used: was_used || view.last_success.is_some(),
+        view,
+    }
+}
+
+/// Whether the repository in the status has had a backup from here, so that its absence means a loss.
+pub(super) fn is_repository_used(paths: &Paths, board: &StatusBoard) -> bool {
+    board.backup().is_some_and(|view| report_of(view, paths).is_used)
+}
+
+pub(super) fn clear_backup(view: &mut BackupView) {
+    view.last_success = None;
+    view.snapshot = None;
+    view.seconds = 0;
+    view.added_bytes = 0;
+    view.total_bytes = 0;
 }
 
 /// Exchanges the status with the database, which has that of the front-ends with other volumes. A restore leaves it there.
@@ -52,15 +127,29 @@ async fn exchange(
     paths: &Paths,
     board: &StatusBoard,
 ) -> Result<(), BoxError> {
+    let _turn = EXCHANGE.lock().await;
     let text = row::read_detail(server, Detail::BackupReport)
         .await
         .map_err(|error| error.with_server(server))?;
     // A report of a newer format is replaced, as on the volume.
-    let stored: Option<BackupView> = text.and_then(|text| versioned::parse(text.as_bytes()).ok());
-    if let Some(stored) = &stored {
-        update(backup, paths, board, |view| merge(view, stored))?;
+    let stored: Option<Report> = text.and_then(|text| versioned::parse(text.as_bytes()).ok());
+    let mut own = report_of(board.backup().unwrap_or_default(), paths);
+    if let Some(stored) = stored
+        .clone()
+        .filter(|stored| stored.view.repository == own.view.repository)
+    {
+        let mut other = stored.for_installation(own_installation(paths).as_ref());
+        // The database must not bring back a backup that the repository lacks.
+        if board.backup_repository() == RepositoryState::Read {
+            clear_backup(&mut other.view);
+        }
+        merge(&mut own.view, &other.view);
+        own.is_used |= other.is_used;
+        set_due(&mut own.view, backup);
+        save(own.clone(), paths, board)?;
     }
-    let own = BackupView {
+    // The board removes quoted data from the problem of a drill.
+    own.view = BackupView {
         running: None,
         read_bytes: 0,
         ..board.backup().unwrap_or_default()
@@ -73,7 +162,7 @@ async fn exchange(
     Ok(())
 }
 
-/// Takes the newer backup and the newer check. A drill's result is read after a backup, and so belongs to it.
+/// Takes the newer backup, the newer check and the newer drill.
 fn merge(own: &mut BackupView, other: &BackupView) {
     if own.repository != other.repository {
         return;
@@ -87,6 +176,11 @@ fn merge(own: &mut BackupView, other: &BackupView) {
     *own = BackupView {
         configured: own.configured.min(other.configured),
         last_check: own.last_check.max(other.last_check),
+        last_drill: [&other.last_drill, &own.last_drill]
+            .into_iter()
+            .flatten()
+            .max_by_key(|drill| drill.time)
+            .cloned(),
         running: own.running.clone(),
         read_bytes: own.read_bytes,
         ..newer.clone()
@@ -108,7 +202,7 @@ pub(crate) fn update(
     let mut view = board.backup().unwrap_or_default();
     change(&mut view);
     set_due(&mut view, backup);
-    save(view, paths, board)
+    save(report_of(view, paths), paths, board)
 }
 
 /// Counts the retention as a part of the last backup, if the timer has skipped the next one because of it.
@@ -141,9 +235,9 @@ fn set_due(view: &mut BackupView, backup: &Backup) {
     view.due = backup.schedule.next(&since.to_zoned_datetime(TimeZone::system()));
 }
 
-fn save(view: BackupView, paths: &Paths, board: &StatusBoard) -> Result<(), FileError> {
-    let saved = versioned::save(&paths.backup_report(), &view, 0o640);
-    board.set_backup(view);
+fn save(report: Report, paths: &Paths, board: &StatusBoard) -> Result<(), FileError> {
+    let saved = versioned::save(&paths.backup_report(), &report, 0o640);
+    board.set_backup(report.view);
     saved
 }
 
@@ -169,6 +263,49 @@ mod tests {
             };
             set_due(&mut view, settings.backup().unwrap());
             assert_eq!(view.due.unwrap().to_string(), due);
+        }
+    }
+
+    #[test]
+    fn an_earlier_release_and_this_one_read_the_reports_of_each_other() {
+        let stored = include_bytes!("../../../onepod/tests/data/stored/4469da95/backup/failed-drill.json");
+        let mut report: Report = versioned::parse(stored).unwrap();
+        report.installation = Some("own".to_owned());
+        let text = versioned::to_json(&report).unwrap();
+        let view: BackupView = versioned::parse(text.as_bytes()).unwrap();
+        assert_eq!(view, versioned::parse::<BackupView>(stored).unwrap());
+        assert_eq!(versioned::parse::<Report>(text.as_bytes()).unwrap(), report);
+    }
+
+    #[test]
+    fn a_report_that_may_be_of_another_installation_loses_only_its_backup() {
+        let time = Some(Timestamp::UNIX_EPOCH);
+        for (label, restored_from, expected) in [
+            (Some("own"), Some("backup"), time),
+            (Some("other"), None, None),
+            (None, None, time),
+            (None, Some("backup"), None),
+        ] {
+            let own = Installation {
+                id: "own".to_owned(),
+                restored_from: restored_from.map(str::to_owned),
+                ..Installation::default()
+            };
+            let report = Report {
+                view: BackupView {
+                    last_success: time,
+                    last_check: time,
+                    ..BackupView::default()
+                },
+                installation: label.map(str::to_owned),
+                is_used: false,
+            };
+            let Report { view, is_used, .. } = report.for_installation(Some(&own));
+            assert_eq!(
+                (view.last_success, view.last_check, is_used),
+                (expected, time, true),
+                "{label:?}, {restored_from:?}"
+            );
         }
     }
 

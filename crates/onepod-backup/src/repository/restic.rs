@@ -96,6 +96,17 @@ pub(crate) struct Snapshot {
     pub(crate) time: Timestamp,
     #[serde(default)]
     pub(crate) tags: Vec<String>,
+    #[serde(default)]
+    pub(crate) summary: Statistics,
+}
+
+/// What restic has stored in a snapshot since 0.17.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Statistics {
+    pub(crate) backup_end: Option<Timestamp>,
+    pub(crate) data_added_packed: u64,
+    pub(crate) total_bytes_processed: u64,
 }
 
 /// One line of the JSON output of `restic backup`.
@@ -273,6 +284,39 @@ impl<'a> Restic<'a> {
         let mut snapshots: Vec<Snapshot> = serde_json::from_str(&text)?;
         snapshots.sort_by_key(|snapshot| snapshot.time);
         Ok(snapshots)
+    }
+
+    /// The snapshots with this tag, oldest first, or `None` if there is no repository. Makes one attempt, and keeps restic's output
+    /// out of the log, where a repository that the first backup has yet to create would be an error.
+    pub(crate) async fn try_snapshots(
+        &self,
+        tag: &str,
+        limit: Duration,
+    ) -> Result<Option<Vec<Snapshot>>, BackupError> {
+        let mut tool = self.reader(&["snapshots", "--json", &format!("--tag={tag}")]);
+        let mut output = tempfile::tempfile_in(self.files.path())?;
+        let mut errors = tempfile::tempfile_in(self.files.path())?;
+        tool.stdout = Some(output.try_clone()?.into());
+        tool.stderr = Some(errors.try_clone()?.into());
+        let ended = time::timeout(limit, tool::run(self.tools, tool))
+            .await
+            .ok()
+            .transpose()?;
+        if ended.is_some_and(|ended| ended.exit == Exit::Code(0)) {
+            output.rewind()?;
+            let mut snapshots: Vec<Snapshot> =
+                serde_json::from_reader(io::BufReader::new(output.take(MAX_OUTPUT)))?;
+            snapshots.sort_by_key(|snapshot| snapshot.time);
+            return Ok(Some(snapshots));
+        }
+        errors.rewind()?;
+        let mut text = Vec::new();
+        errors.take(MAX_MESSAGE).read_to_end(&mut text)?;
+        match String::from_utf8_lossy(&text).trim() {
+            text if says_missing(text) => Ok(None),
+            "" => Err(BackupError::new("the repository does not answer")),
+            text => Err(BackupError::new(with_advice(text))),
+        }
     }
 
     /// Saves everything that can be read from `input` as a snapshot with the single file `name`.
@@ -478,6 +522,14 @@ async fn waits_to_reconnect(error: &str, attempts: &mut u32) -> bool {
     tracing::warn!("backup: the connection to the repository has failed; trying again");
     time::sleep(Duration::from_secs(2)).await;
     true
+}
+
+/// Whether restic has reached the storage and found no repository. It asks "Is there a repository" after any other failure too, and
+/// keeps retrying if the bucket is missing (restic 0.18.1).
+fn says_missing(error: &str) -> bool {
+    ["repository does not exist", "bucket does not exist"]
+        .iter()
+        .any(|part| error.contains(part))
 }
 
 fn with_advice(text: &str) -> String {

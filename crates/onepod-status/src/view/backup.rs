@@ -5,6 +5,8 @@ use onepod_os::files::versioned::Versioned;
 use onepod_os::format::{bytes, span};
 use serde::{Deserialize, Serialize};
 
+use crate::StatusBoard;
+
 /// The backups of this front-end.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupView {
@@ -31,6 +33,41 @@ pub struct BackupView {
     /// How much data that step has read.
     #[serde(default)]
     pub read_bytes: u64,
+}
+
+/// What the front-end knows of the backup repository since its start.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RepositoryState {
+    /// The last backup is the repository's. Also the state without backups, and of releases that do not read the repository.
+    #[default]
+    Read,
+    /// The last attempt to read the repository has failed.
+    Unreadable,
+    /// No attempt has ended yet.
+    #[serde(other)]
+    Unread,
+}
+
+impl RepositoryState {
+    /// What follows the last backup in a text.
+    pub(crate) fn remark(self) -> &'static str {
+        match self {
+            Self::Unreadable => " (the repository cannot be read)",
+            Self::Read | Self::Unread => "",
+        }
+    }
+}
+
+impl StatusBoard {
+    pub fn backup_repository(&self) -> RepositoryState {
+        self.lock().checks.backup_repository
+    }
+
+    pub fn set_backup_repository(&self, state: RepositoryState) {
+        self.update_checks(|checks| checks.backup_repository = state);
+    }
 }
 
 /// The history of the database since its bootstrap, import or restore.
@@ -84,6 +121,11 @@ impl BackupView {
 
     /// The last backup, the next one and the last check, for people.
     pub fn describe(&self, now: Timestamp) -> String {
+        self.describe_with(RepositoryState::Read, now)
+    }
+
+    /// The same, but says that there is no backup only if the repository has confirmed it.
+    pub fn describe_with(&self, repository: RepositoryState, now: Timestamp) -> String {
         let ago = |time: Timestamp| span(now.duration_since(time));
         let last = match (self.last_success, &self.snapshot) {
             (Some(time), Some(snapshot)) => format!(
@@ -93,7 +135,8 @@ impl BackupView {
                 bytes(self.added_bytes),
                 self.seconds
             ),
-            _ => "no backup yet".to_owned(),
+            _ if repository == RepositoryState::Read => "no backup yet".to_owned(),
+            _ => "last backup unknown".to_owned(),
         };
         let next = match (&self.running, self.due) {
             (Some(step), _) => format!("{step}, {}", bytes(self.read_bytes)),
@@ -116,7 +159,7 @@ impl BackupView {
             Some(drill) => format!("; last drill passed {} ago", ago(drill.time)),
             None => String::new(),
         };
-        format!("{last}; {next}; {check}{drill}")
+        format!("{last}{}; {next}; {check}{drill}", repository.remark())
     }
 }
 

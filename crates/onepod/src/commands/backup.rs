@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use hyper::Method;
 use jiff::Timestamp;
+use onepod_backup::create::last_backup;
 use onepod_backup::installation::store;
 use onepod_backup::repository::list;
 use onepod_backup::repository::select::{self, Requester};
@@ -96,6 +97,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
             let entry = select::select(&backups, &Selection::Id(id), Requester::default())?;
             restic.unlock().await?;
             list::forget(&restic, entry).await?;
+            last_backup::note_change(paths);
             print(&format!("removed backup {} of {:.0}\n", entry.id, entry.time));
         }
         Command::Adopt { installation } => {
@@ -106,7 +108,10 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
             let secrets = KeptSecrets::new(request, tools.settings.clone(), paths, tools.tools.clone());
             print_verbatim(&format!("{}\n", secrets.read(name).await?.expose().trim_end()));
         }
-        Command::Init if restic.create_if_missing().await? => print("created the repository\n"),
+        Command::Init if restic.create_if_missing().await? => {
+            last_backup::note_change(paths);
+            print("created the repository\n");
+        }
         Command::Init => print("the repository exists\n"),
     }
     Ok(ExitCode::SUCCESS)

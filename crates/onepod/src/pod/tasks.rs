@@ -180,7 +180,9 @@ async fn watch_guests(cx: Arc<Context>) {
 async fn check_results(cx: Arc<Context>) {
     if cx.is_ready().await {
         let settings = || cx.credentials.current_settings();
+        let backups = cx.backups();
         tokio::join!(
+            Box::pin(backups.watch_repository(settings)),
             Box::pin(onepod_cloud::checks::watch(
                 settings,
                 &cx.paths,

@@ -18,6 +18,7 @@ mod advice;
 mod archive;
 mod backup;
 mod backup_handover;
+mod backup_report;
 mod backup_steps;
 mod bytecode;
 mod cache;

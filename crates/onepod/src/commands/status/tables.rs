@@ -33,7 +33,7 @@ pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
         stages(status, view),
         database(status, view),
         lease(status, now, view),
-        backup(status, now, view),
+        backup(report, now, view),
         remotes(status, view),
         files(status, view),
         datastores(status, view),
@@ -290,7 +290,8 @@ fn lease(status: &Status, now: Timestamp, view: View) -> String {
     })
 }
 
-fn backup(status: &Status, now: Timestamp, view: View) -> String {
+fn backup(report: &StatusReport, now: Timestamp, view: View) -> String {
+    let status = &report.status;
     let Some(backup) = &status.backup else {
         return String::new();
     };
@@ -305,7 +306,11 @@ fn backup(status: &Status, now: Timestamp, view: View) -> String {
         paint("BACKUP", Colour::Head, view),
         sanitize(&backup.repository),
         installation.unwrap_or_default(),
-        indented(&sanitize(&backup.describe(now)), colour, view)
+        indented(
+            &sanitize(&backup.describe_with(report.checks.backup_repository, now)),
+            colour,
+            view
+        )
     )
 }
 
