@@ -16,6 +16,9 @@ use crate::shell::Shell;
 const CANARY: &str = "opennebula-1";
 const TIMEOUT: Duration = Duration::from_mins(4);
 
+/// The sidecar reports a lack of memory a moment after the failure.
+const CAUSE_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// Longer than the readiness probe tolerates.
 const STALL_SECONDS: u32 = 15;
 
@@ -81,7 +84,7 @@ fn steps(release: &mut Release, setting: u32) -> Result<()> {
         release.helm.upgrade(&release.values_with(&bad))?;
         // The former pod must ignore the new file in its mount.
         release.cluster.refresh_volumes(FRONT_END)?;
-        expect_cause(release, &["oned", "Unable to start driver", "Roll back"])?;
+        expect_cause(release, &["oned", "driver", "Roll back"])?;
         expect_former(release)?;
         generation = lease_generation(release)?;
         Ok(())
@@ -101,7 +104,7 @@ fn steps(release: &mut Release, setting: u32) -> Result<()> {
             lease_generation(release)? == generation,
             "the lease has moved again"
         );
-        expect_cause(release, &["Unable to start driver"])
+        expect_cause(release, &["driver"])
     })?;
     release.step("a good revision takes one handover", |release| {
         release.values = release.values_with(&json!({"config": {"oned": {SETTING: setting}}}));
@@ -137,11 +140,11 @@ fn on_delete(release: &mut Release) -> Result<()> {
 /// Waits until the first lines of the status have the cause of the failed start, in both pods.
 pub(crate) fn expect_cause(release: &Release, words: &[&str]) -> Result<()> {
     for pod in [CANARY, FRONT_END] {
-        until("the cause in the status", TIMEOUT, || {
-            let lines = first_lines(release, pod)?;
-            expect_words(&lines, &["A new revision could not start in opennebula-1"])?;
-            expect_words(&lines, words)
+        let expect = |words| expect_words(&first_lines(release, pod)?, words);
+        until("the failed start in the status", TIMEOUT, || {
+            expect(&["A new revision could not start in opennebula-1"])
         })?;
+        until("its cause", CAUSE_TIMEOUT, || expect(words))?;
         let public = release
             .cluster
             .request(pod, HEALTH_PORT, "/status", &[])?

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::backup_steps::{back_up, configure, restart, try_backup};
+use crate::backup_steps::{back_up, configure, lose_everything, restart, try_backup};
 use crate::prelude::*;
 use crate::repository::RESTIC;
 
@@ -111,5 +111,27 @@ fn the_report_names_no_backup_of_another_installation(bed: &mut TestBed) -> Resu
     try_backup(&front_end)?.expect_exit(1, &["backup init"])?;
     fs::rename(aside, config)?;
     expect_backup(&front_end, &back_up(&front_end)?)?;
+    front_end.stop()?;
+
+    for is_clone in ["no", "yes"] {
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_CLONE", is_clone);
+        bed.pod.set("ONEPOD_RESTORE_TOKEN", &format!("clone-{is_clone}"));
+        let mut front_end = bed.start_again()?;
+        wait_for_repository(&front_end, "read")?;
+        expect_no_backup(&front_end, &restored)?;
+        front_end.stop()?;
+    }
+
+    // Another cloud shares the repository.
+    lose_everything(bed)?;
+    bed.pod
+        .environment
+        .retain(|name, _| !name.starts_with("ONEPOD_RESTORE_"));
+    bed.pod.set_secret("one-key", Some(&"0".repeat(64)))?;
+    bed.pod.set("OPENNEBULA_INSTALLATION_NAME", "other/opennebula");
+    let mut front_end = bed.start_services()?;
+    wait_for_repository(&front_end, "read")?;
+    expect_no_backup(&front_end, "none yet")?;
     front_end.stop()
 }

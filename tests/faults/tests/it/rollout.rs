@@ -129,7 +129,7 @@ fn a_killed_canary_gets_one_attempt_and_the_former_pod_keeps_its_settings(bed: &
         "the former front-end",
         || Ok(former.get("/readyz")?.status == 200),
     )?;
-    former.expect_running()?;
+    former.wait_started()?;
     expect(
         &bed.call("one.system.config", &[])?,
         &["<MAX_CONN><![CDATA[21]]>"],
@@ -163,7 +163,7 @@ fn a_killed_canary_gets_one_attempt_and_the_former_pod_keeps_its_settings(bed: &
 #[fault]
 fn a_canary_whose_oned_hangs_gives_the_lease_back(bed: &mut TestBed) -> Result<()> {
     let mut second = prepare(bed)?;
-    let former = bed.start_services()?;
+    let mut former = bed.start_services()?;
     second.set("STATEFULSET_REVISION", "second");
     fs::write(second.path("tmp/wait"), "")?;
     let mut canary = bed.start_other(&mut second)?;
@@ -176,5 +176,6 @@ fn a_canary_whose_oned_hangs_gives_the_lease_back(bed: &mut TestBed) -> Result<(
         "the former front-end",
         || Ok(former.get("/readyz")?.status == 200),
     )?;
+    former.wait_started()?;
     bed.check_data()
 }

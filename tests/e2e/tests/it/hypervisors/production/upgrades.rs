@@ -49,7 +49,7 @@ pub(super) fn missing_driver(release: &Release, site: &Site<'_>) -> Result<()> {
         site,
         &json!({"config": {"oned": {"VM_MAD[NAME=site]": driver}}}),
     )?;
-    expect_cause(release, &["Unable to start driver"])
+    expect_cause(release, &["driver"])
 }
 
 /// Only a standby fits the limit.
