@@ -33,7 +33,8 @@ pub(super) async fn report(
         let found: BTreeMap<_, _> = found.into_iter().flatten().collect();
         let update = match found.get(&sidecar.pod) {
             Some(Some(own)) if found.len() == sidecar.all.len() => {
-                update::read(own, &Vec::from_iter(found.values().flatten()), sets).await
+                let all: Vec<_> = found.values().flatten().collect();
+                update::read(own, &all, sets).await
             }
             _ => None,
         };

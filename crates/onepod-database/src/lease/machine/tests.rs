@@ -104,7 +104,7 @@ enum Trouble {
 
 #[derive(Debug)]
 enum Role {
-    Candidate(Candidate),
+    Candidate(Box<Candidate>),
     /// The front-end holds the lease. The number is the lease's count of claims, including this one.
     Holder(Tenure, u64),
     Dead,
@@ -162,7 +162,7 @@ struct World {
 impl World {
     fn new(durations: &[u64]) -> Self {
         let front_end = |duration: &u64| FrontEnd {
-            role: Role::Candidate(Candidate::new(Timing::new(seconds(*duration)))),
+            role: Role::Candidate(Box::new(Candidate::new(Timing::new(seconds(*duration))))),
             timing: Timing::new(seconds(*duration)),
             token: Token::new(true, seconds(*duration)),
             in_flight: None,
@@ -342,7 +342,7 @@ impl FrontEnd {
             // The holder has lost the lease, so its container restarts and waits for the lease with a new
             // token.
             (Request::Renew, Role::Holder(..)) => {
-                self.role = Role::Candidate(Candidate::new(self.timing));
+                self.role = Role::Candidate(Box::new(Candidate::new(self.timing)));
                 self.token = Token::new(true, self.timing.duration);
             }
             _ => {}
