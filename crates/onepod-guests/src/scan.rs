@@ -84,7 +84,7 @@ struct Scan<'a> {
     directories: Mutex<BTreeMap<Directory, SharedDirectory>>,
     /// How many places have yet to report their domains.
     pending: watch::Sender<usize>,
-    /// The reading of shared directories waits for them until then.
+    /// The reading of shared directories waits for them until then, and has the last quarter of the time for itself.
     readers_start: Instant,
 }
 
@@ -134,7 +134,7 @@ pub(crate) async fn all(
         images: Vec::from_iter(images::paths(front_end).await?),
         directories: Mutex::default(),
         pending: watch::Sender::new(question.places.len()),
-        readers_start: Instant::now() + question.timeouts.places / 2,
+        readers_start: Instant::now() + question.timeouts.places * 3 / 4,
     };
     let bridges = shell(question.timeouts.pools);
     let (answers, listings) = tokio::join!(
