@@ -1,10 +1,13 @@
 //! Two front-ends: the last working pod stays until a new revision has served.
 
+use std::env;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
+use support::opennebula::Value::Text;
 
 use crate::cluster::until;
 use crate::expect::expect_words;
@@ -47,6 +50,82 @@ fn series_of_controllers(release: &mut Release) -> Result<()> {
     result.and(nodes.run(&["statefulset-controller", "1.34"]))
 }
 
+#[test]
+#[cfg_attr(
+    not(all(cluster, older_image, long)),
+    ignore = "needs TEST_CLUSTER, TEST_OLDER_TAG and TEST_LONG: `cargo xtask e2e canary_with_migration` prepares them"
+)]
+fn canary_with_migration() -> Result<()> {
+    scenario(canary_with_migration, |release| {
+        let version = |release: &Release| release.call("one.system.version", &[]);
+        release.values = json!({"image": {"tag": env::var("TEST_OLDER_TAG")?}});
+        release.step("install the older release", install)?;
+        let (older, revision) = (version(release)?, release.cluster.deployed_revision()?);
+        release.forget("image");
+        release.step("the canary migrates, and fails", |release| {
+            release.helm.upgrade(&release.values_with(&missing_driver()))?;
+            expect_cause(release, &["driver"])?;
+            until("a change in the older release", TIMEOUT, || {
+                ensure!(version(release)? == older);
+                release.call("one.group.allocate", &[Text("written")])
+            })?;
+            roll_back(release, revision)?;
+            release.check_vm()
+        })?;
+        release.step("the canary migrates, and serves", |release| {
+            release.helm.upgrade_with(&release.values, &["--wait"])?;
+            ensure!(version(release)? != older, "OpenNebula {older} runs");
+            expect_words(&release.call("one.grouppool.info", &[])?, &["written"])?;
+            release.check_vm()
+        })?;
+        release.step("maintenance mode and back", |release| {
+            release.upgrade(&json!({"maintenance": {"enabled": true}}))?;
+            until("the pod of maintenance mode", TIMEOUT, || {
+                let command = ["grep", "-q", "sh", "/proc/1/comm"];
+                release.cluster.exec(FRONT_END, CONTAINER, &command)?.success()
+            })?;
+            release.forget("maintenance");
+            release.helm.upgrade_with(&release.values, &["--wait"])?;
+            release.check_vm()
+        })
+    })
+}
+
+#[test]
+#[cfg_attr(
+    not(all(cluster, long)),
+    ignore = "needs TEST_CLUSTER, TEST_LONG, TEST_EARLIER_CHART and TEST_EARLIER_TAG"
+)]
+fn canary_and_earlier_release() -> Result<()> {
+    scenario(canary_and_earlier_release, |release| {
+        let earlier = PathBuf::from(env::var("TEST_EARLIER_CHART").context("TEST_EARLIER_CHART")?);
+        let chart = std::mem::replace(&mut release.helm.chart, earlier);
+        release.values = json!({"image": {"tag": env::var("TEST_EARLIER_TAG")?}});
+        release.step("install the earlier release", install)?;
+        let revision = release.cluster.deployed_revision()?;
+        release.helm.chart = chart;
+        release.forget("image");
+        release.step("upgrade", |release| {
+            release.helm.upgrade_with(&release.values, &["--wait"])?;
+            release.check_vm()
+        })?;
+        release.step("the way back", |release| {
+            roll_back(release, revision)?;
+            release.check_vm()
+        })
+    })
+}
+
+fn missing_driver() -> Value {
+    let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
+    json!({"config": {"oned": {"VM_MAD[NAME=site]": driver, SETTING: 599}}})
+}
+
+fn roll_back(release: &Release, revision: u32) -> Result<()> {
+    let command = format!("helm rollback opennebula {revision} --namespace opennebula --wait --timeout 4m");
+    Shell::new(release)?.run(&command).map(drop)
+}
+
 fn install(release: &mut Release) -> Result<()> {
     // Both pods are on the node of the shared volume, so that the cluster needs none for several nodes.
     let claim = json!({
@@ -79,9 +158,7 @@ fn steps(release: &mut Release, setting: u32) -> Result<()> {
     };
     let mut generation = 0;
     release.step("a revision whose oned cannot start", |release| {
-        let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
-        let bad = json!({"config": {"oned": {"VM_MAD[NAME=site]": driver, SETTING: 599}}});
-        release.helm.upgrade(&release.values_with(&bad))?;
+        release.helm.upgrade(&release.values_with(&missing_driver()))?;
         // The former pod must ignore the new file in its mount.
         release.cluster.refresh_volumes(FRONT_END)?;
         expect_cause(release, &["oned", "driver", "Roll back"])?;
@@ -96,9 +173,7 @@ fn steps(release: &mut Release, setting: u32) -> Result<()> {
         expect_former(release)
     })?;
     release.step("Helm reports the rollback as a success", |release| {
-        let rollback =
-            format!("helm rollback opennebula {revision} --namespace opennebula --wait --timeout 4m");
-        Shell::new(release)?.run(&rollback)?;
+        roll_back(release, revision)?;
         expect_former(release)?;
         ensure!(
             lease_generation(release)? == generation,

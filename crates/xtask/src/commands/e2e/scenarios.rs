@@ -20,7 +20,7 @@ use crate::versions::Versions;
 const LAST_RELEASE: &str = "test(=upgrade::last_release)";
 /// The scenarios that `make test-system` has no time for.
 const LONG: &str = "test(/^(dead_ends|failed_upgrade|full_volumes|moved|nodes)::/) | test(/::series_of_/) \
-    | test(/::(clone_and_reinstallation|documented_values|earlier_release|external_database|long_uploads|rollback_on_failure|valid_upgrades|ways_in)$/)";
+    | test(/::(canary_and_earlier_release|canary_with_migration|clone_and_reinstallation|documented_values|earlier_release|external_database|long_uploads|rollback_on_failure|valid_upgrades|ways_in)$/)";
 
 #[derive(Debug, Default)]
 pub(super) struct Target {
@@ -216,7 +216,7 @@ fn needs<'a>(
             variable: "TEST_OLDER_TAG",
             value: target.has_older_image.then_some(OsStr::new(OLDER_TAG)),
             what: "an image of an older release, which only the offline cluster has, since the line 7.2",
-            tests: "test(/^failed_upgrade::/)",
+            tests: "test(/^failed_upgrade::/) | test(=canary::canary_with_migration)",
         },
         Need {
             variable: "TEST_LONG",
@@ -228,7 +228,7 @@ fn needs<'a>(
             variable: "TEST_EARLIER_TAG",
             value: earlier_tag,
             what: "an earlier chart, and its image on the nodes: set TEST_EARLIER_CHART and TEST_EARLIER_TAG",
-            tests: "test(=rollback::earlier_release)",
+            tests: "test(=rollback::earlier_release) | test(=canary::canary_and_earlier_release)",
         },
         Need {
             variable: "TEST_LAST_RELEASE",
