@@ -78,7 +78,7 @@ fn bad(release: &Release, site: &Site<'_>, changes: &Value) -> Result<()> {
     let former: Pod = release.cluster.get(FRONT_END)?;
     site.write_values(changes)?;
     // A bad upgrade uses up the whole timeout.
-    let upgraded = site.play(&page().replace("--timeout 15m", "--timeout 3m"), HEADING, "");
+    let upgraded = site.play(&page().replace("--timeout 15m", "--timeout 2m"), HEADING, "");
     expect_failure(upgraded, &["has been rolled back", "StatefulSet"])?;
     ensure!(release.helm.status()? == "deployed");
     let pod = release.front_end()?;
