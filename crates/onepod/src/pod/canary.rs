@@ -175,7 +175,7 @@ mod tests {
         let units = units.map(|(name, state)| {
             let view = json!({"name": name, "state": state, "since": "2027-01-01T00:00:00Z", "restarts": 0, "essential": name != "fireedge"});
             let mut view: ServiceView = serde_json::from_value(view).unwrap();
-            view.satisfied = matches!(state, "ready" | "done" | "disabled");
+            view.satisfied = matches!(state, "ready" | "done" | "off");
             view
         });
         let mut baseline = Baseline::default();
@@ -201,7 +201,7 @@ mod tests {
             (["ready", "done", "ready"], 5.0, 1, "Serves"),
             (["ready", "done", "starting"], 5.0, 1, "Wait"),
             (["ready", "done", "backoff"], 5.0, 1, "fireedge has failed"),
-            (["ready", "done", "disabled"], 5.0, 1, "Serves"),
+            (["ready", "done", "off"], 5.0, 1, "Serves"),
             (["ready", "done", "backoff"], 0.0, 1, "Serves"),
             (["backoff", "waiting", "waiting"], 0.0, 1, "oned has failed"),
             (["ready", "backoff", "waiting"], 5.0, 1, "Wait"),
