@@ -130,6 +130,7 @@ fn the_report_names_no_backup_of_another_installation(bed: &mut TestBed) -> Resu
         .retain(|name, _| !name.starts_with("ONEPOD_RESTORE_"));
     bed.pod.set_secret("one-key", Some(&"0".repeat(64)))?;
     bed.pod.set("OPENNEBULA_INSTALLATION_NAME", "other/opennebula");
+    bed.pod.set("ONEPOD_START_EMPTY", "opennebula");
     let mut front_end = bed.start_services()?;
     wait_for_repository(&front_end, "read")?;
     expect_no_backup(&front_end, "none yet")?;
