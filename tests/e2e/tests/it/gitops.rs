@@ -98,6 +98,10 @@ fn pruned_secrets(release: &mut Release) -> Result<()> {
 #[scenario]
 fn documented_values(release: &mut Release) -> Result<()> {
     let folder = tempfile::tempdir()?;
+    // The preflight would rightly refuse the examples with an NFS volume in a restricted namespace.
+    Shell::new(release)?.run(
+        "kubectl label namespace $TEST_NAMESPACE --overwrite pod-security.kubernetes.io/enforce=baseline",
+    )?;
     for (number, (page, values)) in chart_tests::examples::documented()?.into_iter().enumerate() {
         release.step(&page, |release| {
             let name = format!("example-{number}");

@@ -240,6 +240,8 @@ fn backs_up_by_sftp(bed: &mut TestBed) -> Result<()> {
     const RESET: &str = "kex_exchange_identification: read: Connection reset by peer";
     configure_sftp(bed)?;
     let mut front_end = bed.start_services()?;
+    // The start's own look at the repository must not use up a failure.
+    crate::backup_report::wait_for_repository(&front_end, "read")?;
     // The first login to create the repository fails, and so does the first one after that.
     let unreliable = format!(
         "#!/bin/sh\necho >> /tmp/logins\ncase $(wc -l < /tmp/logins) in 1|3) echo '{RESET}' >&2; exit 255; esac\nexec /usr/bin/ssh \"$@\"\n"

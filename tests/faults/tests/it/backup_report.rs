@@ -17,7 +17,7 @@ exit 1
 const LAST_SUCCESS: &str = "\nonepod_backup_last_success_timestamp_seconds ";
 
 /// Waits until the front-end has this knowledge of the repository, and returns the report.
-fn wait_for_repository(front_end: &Container, state: &str) -> Result<Value> {
+pub(crate) fn wait_for_repository(front_end: &Container, state: &str) -> Result<Value> {
     until("the look at the repository", Duration::from_mins(2), || {
         let mut status = front_end.status()?;
         let found = &status["checks"]["backup_repository"];
