@@ -39,7 +39,9 @@ fn joined_ones_are_tried_at_once(bed: &mut TestBed) -> Result<()> {
     }
     bed.call("one.host.status", &[Int(id(bed, "host", "resting")?), Int(1)])?;
     use_port(2222)?;
-    front_end.wait_output("late has joined, so OpenNebula tries it again now")?;
+    for host in ["late", "resting"] {
+        front_end.wait_output(&format!("{host} has joined, so OpenNebula tries it again now"))?;
+    }
     wait_for_state(bed, "late", |state| ![ERROR, OFFLINE].contains(&state))?;
     wait_for_state(bed, "resting", |state| state == DISABLED)?;
 
