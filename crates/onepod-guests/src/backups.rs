@@ -14,7 +14,8 @@ use crate::front_end::among;
 use crate::vm::BACKUP_CONFIG;
 
 pub(crate) async fn start_new_chains(vms: &BTreeSet<i32>, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-    let condition = format!("{} AND body LIKE '%<LAST_INCREMENT_ID>%'", among(vms));
+    let has_chain = front_end.rows.body_contains("<LAST_INCREMENT_ID>");
+    let condition = format!("{} AND {has_chain}", among(vms));
     front_end.rewrite(VMS, &condition, start_new_chain).await
 }
 

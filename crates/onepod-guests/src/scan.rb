@@ -68,28 +68,37 @@ class Disk
 
   def facts
     names = File.directory?(@directory) ? Dir.children(@directory) : []
-    { id: @path[/\d+\z/].to_i, link: link, is_dangling: !File.exist?(@path), layer: layer(@path), stamp: stamp,
+    stat = stat_of_target
+    { id: @path[/\d+\z/].to_i, link: link, is_dangling: stat.nil?, layer: nil, stamp: nil, is_open: false,
       top: (File.basename(@target).to_i if @is_chain), snapshots: snapshots(names), aliases: aliases(names),
-      is_open: open? }
+      **(stat&.file? ? { stamp: stamp(stat), **content } : {}) }
   end
 
   private
 
-  # F_GETLK only asks, and takes no lock.
-  def open?
-    return false unless File.file?(@path) && File.readable?(@path)
+  def stat_of_target
+    File.stat(@path)
+  rescue SystemCallError
+    nil
+  end
 
+  # Each opening costs a file server a request, so one serves both questions.
+  def content
+    File.open(@path, 'rb') { |file| { layer: layer_of(file), is_open: open?(file) } }
+  rescue Errno::EACCES
+    {}
+  end
+
+  # F_GETLK only asks, and takes no lock.
+  def open?(file)
     lock = [Fcntl::F_WRLCK, IO::SEEK_SET, WRITERS_BYTE, 1, 0].pack(FLOCK)
-    File.open(@path, 'rb') { |file| file.fcntl(Fcntl::F_GETLK, lock) }
+    file.fcntl(Fcntl::F_GETLK, lock)
     lock.unpack1(FLOCK) != Fcntl::F_UNLCK
   rescue Errno::EINVAL, Errno::ENOSYS, Errno::EOPNOTSUPP
     false
   end
 
-  def stamp
-    return unless File.file?(@path)
-
-    stat = File.stat(@path)
+  def stamp(stat)
     { bytes: stat.size, modified: stat.mtime.to_i, has_fraction: stat.mtime.nsec.positive?, changed: stat.ctime.to_i }
   end
 
@@ -107,9 +116,13 @@ class Disk
   end
 
   def layer(path)
-    File.open(path, 'rb') { |file| { bytes: file.size, qcow2: Qcow2.new(file).facts } } if File.file?(path)
+    File.open(path, 'rb') { |file| layer_of(file) } if File.file?(path)
   rescue Errno::EACCES
     nil
+  end
+
+  def layer_of(file)
+    { bytes: file.size, qcow2: Qcow2.new(file).facts }
   end
 end
 

@@ -51,6 +51,15 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// The condition that an object's XML has this text. It compares bytes, because the collation of `LIKE` is several times slower.
+    pub fn body_contains(self, text: &str) -> String {
+        let text = self.literal(text);
+        match self.settings.database() {
+            Database::Sqlite => format!("INSTR(body, {text}) > 0"),
+            Database::MySql(_) => format!("INSTR(CAST(body AS BINARY), CAST({text} AS BINARY)) > 0"),
+        }
+    }
+
     /// The statement that replaces an object's XML, unless oned has changed it from `old` meanwhile.
     pub fn compare_and_swap(self, pool: &str, id: i32, old: &str, new: &str) -> String {
         let [old, new] = [old, new].map(|body| self.literal(body));

@@ -43,7 +43,7 @@ pub(super) const OF_JOBS: Retention = Retention {
 /// A value that the owner has set since is a new order.
 pub(super) async fn forget_replaced(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
     for kind in [OF_VMS, OF_JOBS] {
-        kind.rewrite(&kind.having(WAITING), front_end, |template, edits| {
+        kind.rewrite(&kind.having(WAITING, front_end), front_end, |template, edits| {
             if count(template, IN_FORCE).is_some() {
                 edits.remove(template.all(WAITING));
             }
@@ -66,7 +66,7 @@ pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxEr
         };
         orders.extend(
             front_end
-                .read(kind.pool, &kind.having(WAITING), order)
+                .read(kind.pool, &kind.having(WAITING, front_end), order)
                 .await?
                 .into_values(),
         );
@@ -76,7 +76,7 @@ pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxEr
 
 impl Retention {
     pub(super) async fn hold(self, condition: &str, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
-        let condition = format!("{} AND {condition}", self.having(IN_FORCE));
+        let condition = format!("{} AND {condition}", self.having(IN_FORCE, front_end));
         self.rewrite(&condition, front_end, |template, edits| {
             // A job writes its own value into its virtual machines before each backup.
             if let Some(count) =
@@ -104,8 +104,9 @@ impl Retention {
         .await
     }
 
-    fn having(self, attribute: &str) -> String {
-        format!("{} AND body LIKE '%<{attribute}>%'", self.live_rows)
+    fn having(self, attribute: &str, front_end: FrontEnd<'_>) -> String {
+        let has_attribute = front_end.rows.body_contains(&format!("<{attribute}>"));
+        format!("{} AND {has_attribute}", self.live_rows)
     }
 
     async fn rewrite(

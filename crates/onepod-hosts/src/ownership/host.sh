@@ -10,7 +10,10 @@ folder=~/.front-end/$machine
 
 fact() { printf '\nonepod\t%s\t0\t%s\n' "$1" "$2"; }
 
-read_record() { record=$(head -n 1 "$folder/owner" 2>/dev/null); }
+read_record() {
+  record=
+  IFS= read -r record 2>/dev/null <"$folder/owner"
+}
 
 # Prints the process id and the host's id of each monitoring agent, the newest first. The command line is:
 # ruby DIRECTORY/im/DRIVER.d/monitord-client.rb DRIVER HOST_ID HOST_NAME
@@ -31,12 +34,14 @@ find_manager() {
   [[ $address ]]
 }
 
-# ask PURPOSE: prints the manager's reply, or "listener" if the connection stays open without one, as monitord leaves it.
+# ask PURPOSE: sets answer to the manager's reply, or to "listener" if the connection stays open without one, as monitord leaves it.
 ask() {
-  local output
+  local output lines
   output=$(timeout 3 bash -c 'exec 3<>"$0" && echo connected && echo "$1" >&3 && head -c 1000 <&3' \
     "/dev/tcp/$address/$port" "ONEPOD $id $1 $run $own_address $own_words" 2>/dev/null </dev/null)
-  if [[ $? == 124 && $output == connected ]]; then echo listener; else sed -n 2p <<<"$output"; fi
+  [[ $? != 124 || $output != connected ]] || output+=$'\nlistener'
+  mapfile -t lines <<<"$output"
+  answer=${lines[1]}
 }
 
 # survey PURPOSE: changes nothing.
@@ -47,19 +52,21 @@ survey() {
   fact own-address "$own_address"
   [[ ${record%% *} != "$run" ]] && find_manager || return 0
   fact asked "$address $port"
-  fact answer "$(ask "$1")"
-  if since=$(stat -c %Y "$folder/unanswered" 2>/dev/null); then fact unanswered $(($(date +%s) - since)); fi
+  ask "$1"
+  fact answer "$answer"
+  if [[ -e $folder/unanswered ]] && since=$(stat -c %Y "$folder/unanswered" 2>/dev/null); then fact unanswered $(($(date +%s) - since)); fi
 }
 
 # claim EXPECTED_RUN REPLACED_RUNS HOST_ID: writes this run's record, unless another front-end has written one since the survey.
 claim() {
-  mkdir -p "$folder" && exec 9>"$folder/lock" || exit
+  [[ -d $folder ]] || mkdir -p "$folder" || exit
+  exec 9>"$folder/lock" || exit
   # A home on a file server may have no locks.
   flock --timeout 5 9 2>/dev/null
   read_record
   [[ ${record%% *} == "$1" || ${record%% *} == "$run" ]] || { fact claim lost; exit; }
   echo "$run $3 $own_address $own_words $2" >"$folder/new" && mv "$folder/new" "$folder/owner" || exit
-  rm -f "$folder/unanswered"
+  [[ ! -e $folder/unanswered ]] || rm -f "$folder/unanswered"
   exec 9>&-
   fact claim won
 }
@@ -67,7 +74,7 @@ claim() {
 # dismiss HOST_ID: follows the claim of another installation's host. monitord replaces only the agent with its own id of the host.
 dismiss() {
   local pid other
-  ! find_manager || ask has-taken >/dev/null
+  ! find_manager || ask has-taken
   agents | while read -r pid other; do [[ $other == "$1" ]] || kill -KILL "$pid"; done
   return 0
 }

@@ -56,13 +56,14 @@ impl SharedCloud {
 
     /// Creates the hosts, with the folders and domains of all guests. The database has only the model.
     pub(super) fn create(bed: &TestBed, hosts: u32, guests: u32) -> Result<Self> {
+        // First, because the front-end's checks of new stand-ins take both cores from oned.
+        cloud::add_networks(bed, 0..guests.div_ceil(VMS_PER_NETWORK))?;
         let mut stand_ins = Vec::new();
         for number in 0..hosts {
             let host = StandIn::add(bed, number)?;
             host.share_datastore(DATASTORE)?;
             stand_ins.push(host);
         }
-        cloud::add_networks(bed, 0..guests.div_ceil(VMS_PER_NETWORK))?;
         let model = deploy_model(bed)?;
         let cloud = Self { hosts, guests, model };
         let domain = fs::read_to_string(bed.pod.volume().join("vms/0/deployment.0"))?;
