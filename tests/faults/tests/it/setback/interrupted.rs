@@ -78,3 +78,29 @@ fn only_a_guest_that_never_booted_is_retried(bed: &mut TestBed) -> Result<()> {
         &["needs no adoption"],
     )
 }
+
+#[fault]
+fn an_adoption_can_be_repeated_after_a_failed_fsck(bed: &mut TestBed) -> Result<()> {
+    const ONEDB: &str = "#!/bin/bash\n[[ -e /tmp/fail ]] && exit 1\nexec \"$0.image\" \"$@\"\n";
+    if !bed.has_real_packages_for("adoptions") {
+        return Ok(());
+    }
+    bed.image.replace_program("usr/bin/onedb", ONEDB)?;
+    let (front_end, host) = start(bed)?;
+    host.cut_off()?;
+    host.add_guest(0, &add_vm(bed, PROLOG)?)?;
+    let backup = back_up(&front_end)?;
+    host.reconnect()?;
+    let front_end = restore_after_loss(bed, front_end, &backup)?;
+    expect_guests(&front_end, "moved", &json!([0]))?;
+    expect(&front_end.run(&["onepod", "recover"])?, &["addresses: none"])?;
+
+    let adopt = ["onepod", "recover", "adopt", "0"];
+    fs::write(bed.pod.path("tmp/fail"), "")?;
+    front_end
+        .exec(&[], &adopt)?
+        .expect_error(1, &["stay locked", "repeat the command"])?;
+    expect(&bed.call("one.vm.info", &[Int(0)])?, &["<LOCK>"])?;
+    fs::remove_file(bed.pod.path("tmp/fail"))?;
+    expect(&front_end.run(&adopt)?, &["VM 0 is adopted"])
+}
