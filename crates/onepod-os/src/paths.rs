@@ -187,8 +187,10 @@ paths! {
     restart_delay = "run/onepod/restart-delay"
     /// Why this pod's new revision has failed, or would have if the container were killed now.
     canary = "run/onepod/canary"
-    /// Copies of the files of `ONEPOD_CONFIG` and `ONEPOD_FILES`.
+    /// Copies of the environment, and of the files of `ONEPOD_CONFIG` and `ONEPOD_FILES`.
     own_revision = "run/onepod/revision"
+    /// Exists while Kubernetes is going to replace this pod.
+    outdated = "run/onepod/outdated"
     /// The drivers' copy of the context files that are granted to virtual machines.
     context_grants = "run/onepod/context-grants"
     /// Held while a declared cloud is applied.

@@ -62,6 +62,7 @@ pub struct StatusBoard {
     timer_started: Arc<Notify>,
     canary_began: Arc<Notify>,
     canary_asked: Arc<Notify>,
+    position_changed: Arc<Notify>,
 }
 
 #[derive(Debug)]

@@ -19,13 +19,14 @@ use jiff::Timestamp;
 use onepod_os::quotations::without_input;
 use serde::{Deserialize, Serialize};
 
+use crate::view::split_line;
 use crate::{Kind, Phase, Role, ServiceState, Shared, StatusBoard};
 
 /// A pod that has had no report for this long after its start has no sidecar.
 const SIDECAR_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The canary repeats its request every second.
-const REQUEST_LIFETIME: Duration = Duration::from_secs(3);
+/// How long a standby's message to the active front-end counts, such as a canary's request. The standby repeats it every second.
+pub const MESSAGE_LIFETIME: Duration = Duration::from_secs(3);
 
 /// An idle front-end stops within this time. A longer stop waits for operations, and only an unready pod gets no new ones.
 const IDLE_STOP_TIME: Duration = Duration::from_secs(20);
@@ -90,6 +91,12 @@ impl FailedStart {
             last_line,
         }
     }
+
+    /// The failure with which this pod's process ends. A service's output can follow the first line of `reason`.
+    pub fn of_exit(reason: &str) -> Self {
+        let (cause, last_line) = split_line(reason.lines().next().unwrap_or_default());
+        Self::new(cause, last_line.map(str::to_owned))
+    }
 }
 
 /// This pod's one attempt to serve beside the former revision.
@@ -140,6 +147,11 @@ impl Shared {
         self.position() != Some(Position::Settled) && uid.is_some_and(|uid| self.routing.has_pod(uid))
     }
 
+    fn is_service(&self, name: &str) -> bool {
+        let mut plan = self.status.plan.iter();
+        plan.any(|unit| unit.name == name && unit.kind == Kind::Service)
+    }
+
     pub(crate) fn awaits_rollout(&self) -> bool {
         self.rollout.is_unproven
     }
@@ -162,7 +174,16 @@ impl StatusBoard {
     }
 
     pub fn report_update(&self, update: UpdateReport) {
-        self.lock().rollout.update = Some(update);
+        let before = self.lock().rollout.update.replace(update);
+        if before.is_none_or(|before| before.position != update.position) {
+            self.position_changed.notify_one();
+        }
+    }
+
+    /// Waits until the sidecar reports its first position, or another one. Only one task may wait.
+    pub async fn position_changed(&self) -> Position {
+        self.position_changed.notified().await;
+        self.position().unwrap_or_default()
     }
 
     /// `None` while it is unknown.
@@ -244,7 +265,7 @@ impl StatusBoard {
     /// Records that the services stop for a canary. Returns false if the canary no longer asks, or if they stop anyway.
     pub fn give_way_to_canary(&self) -> bool {
         let mut shared = self.lock();
-        let is_recent = |time: Instant| time.elapsed() < REQUEST_LIFETIME;
+        let is_recent = |time: Instant| time.elapsed() < MESSAGE_LIFETIME;
         let gives_way = shared.status.phase == Phase::Running
             && shared.status.role == Some(Role::Active)
             && shared.rollout.asked_at.is_some_and(is_recent);
@@ -252,13 +273,14 @@ impl StatusBoard {
         gives_way
     }
 
+    /// Whether this unit keeps running, unlike a task or a timer.
+    pub fn is_service(&self, name: &str) -> bool {
+        self.lock().is_service(name)
+    }
+
     /// What this front-end has achieved.
     pub fn baseline(&self) -> Baseline {
         let shared = self.lock();
-        let is_service = |name: &String| {
-            let mut plan = shared.status.plan.iter();
-            plan.any(|unit| unit.name == *name && unit.kind == Kind::Service)
-        };
         let services = shared.status.services.iter();
         let ready = services.filter(|service| service.state == ServiceState::Ready);
         let supervise = shared
@@ -268,7 +290,7 @@ impl StatusBoard {
         Baseline {
             ready_services: ready
                 .map(|service| service.name.clone())
-                .filter(is_service)
+                .filter(|name| shared.is_service(name))
                 .collect(),
             start_seconds: supervise.map_or(0.0, |stage| stage.seconds),
         }

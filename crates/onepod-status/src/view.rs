@@ -276,12 +276,20 @@ impl ServiceView {
     }
 }
 
+const LINE_MARK: &str = "; its last line: ";
+
 /// A cause with the last line of output that belongs to it.
 pub fn with_line(cause: &str, line: Option<&str>) -> String {
     match line {
-        Some(line) => format!("{cause}; its last line: {line}"),
+        Some(line) => format!("{cause}{LINE_MARK}{line}"),
         None => cause.to_owned(),
     }
+}
+
+/// Undoes [`with_line`].
+pub(crate) fn split_line(text: &str) -> (&str, Option<&str>) {
+    text.split_once(LINE_MARK)
+        .map_or((text, None), |(cause, line)| (cause, Some(line)))
 }
 
 /// One timer.

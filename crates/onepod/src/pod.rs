@@ -65,6 +65,7 @@ impl Pod {
         let paths = self.context.paths.clone();
         let board = self.context.board.clone();
         canary::follow(&board, &self.handle, &paths);
+        tokio::spawn(own_revision::record_position(board.clone(), paths.clone()));
         let prepared = tokio::select! {
             biased;
             () = self.stop.next() => None,
@@ -84,7 +85,7 @@ impl Pod {
                     let Some(restart) = restart else {
                         return ExitCode::FAILURE;
                     };
-                    return match restart.with_own_revision().await {
+                    return match restart.with_own_revision(&paths).await {
                         Ok(()) => ExitCode::SUCCESS,
                         Err(error) => {
                             termination_message::write(paths.root(), &format!("cannot restart: {error}"));

@@ -13,7 +13,7 @@ use onepod_settings as settings;
 use onepod_supervisor::services::Config;
 
 use super::{CommandResult, usage};
-use crate::pod::restart::Restart;
+use crate::pod::restart::{self, Restart};
 use crate::pod::{Pod, StartError, tasks, termination_message, volumes};
 
 /// Prepares and supervises until a signal ends it. If a file of services is given, nothing is prepared.
@@ -24,7 +24,8 @@ pub(crate) async fn run(services: Option<PathBuf>, paths: Paths) -> CommandResul
 }
 
 async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
-    // First of all: the kernel drops signals for PID 1 until it handles them, and the pod would stay for its whole grace period.
+    restart::return_to_own_revision(&paths).map_err(StartError::OwnRevision)?;
+    // Before any work: the kernel drops signals for PID 1 until it handles them, and the pod would stay for its whole grace period.
     let stop = StopRequests::listen().map_err(StartError::Signals)?;
     let stop_of_restart = StopRequests::listen().map_err(StartError::Signals)?;
     let file = services.clone().unwrap_or_else(|| paths.services());

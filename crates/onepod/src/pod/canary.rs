@@ -6,12 +6,11 @@ use std::time::Duration;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_status::rollout::{Baseline, Canary, FailedStart, Position};
-use onepod_status::{Kind, Phase, ServiceState, ServiceView, StatusBoard};
+use onepod_status::{Phase, ServiceState, ServiceView, StatusBoard};
 use onepod_supervisor::handle::Handle;
 use tokio::time::{self, Instant};
 
-/// The services of a canary get this long, or so many times as long as those of the former front-end. Restores and migrations, which
-/// precede the services, have no limit.
+/// The services of a canary get this long, or so many times as long as the size of the cloud suggests: see [`start_timeout`].
 const MIN_START_TIMEOUT: Duration = Duration::from_secs(30);
 const START_TIMEOUT_FACTOR: f64 = 3.0;
 
@@ -50,14 +49,7 @@ fn has_been_superseded(board: &StatusBoard) -> bool {
 pub(super) fn record_end(failure: Option<&str>, board: &StatusBoard, paths: &Paths) {
     if matches!(board.canary(), Canary::Starting(_) | Canary::Serving) {
         match failure {
-            Some(text) => {
-                // A service's output follows the first line.
-                let cause = text.lines().next().unwrap_or_default();
-                let (cause, line) = cause
-                    .split_once("; its last line: ")
-                    .map_or((cause, None), |(cause, line)| (cause, Some(line.to_owned())));
-                remember(&FailedStart::new(cause, line), &paths.canary());
-            }
+            Some(reason) => remember(&FailedStart::of_exit(reason), &paths.canary()),
             None => forget(&paths.canary()),
         }
     }
@@ -68,6 +60,7 @@ async fn try_start(board: &StatusBoard, handle: &Handle, file: &Path) {
         return;
     };
     remember(&FailedStart::new("its container was killed", None), file);
+    let took_lease = Instant::now();
     while board.phase() != Phase::Running {
         if let Canary::Failed(failure) = board.canary() {
             return remember(&failure, file);
@@ -75,12 +68,18 @@ async fn try_start(board: &StatusBoard, handle: &Handle, file: &Path) {
         time::sleep(POLL_INTERVAL).await;
     }
     let began = Instant::now();
-    let is_service = |name: &String| board.units().contains(&(name.clone(), Kind::Service));
+    let timeout = start_timeout(&baseline, began - took_lease);
+    let is_service = |name: &str| board.is_service(name);
     let failure = loop {
         if board.phase() == Phase::Stopping {
             return;
         }
-        match judge(&board.services(), is_service, &baseline, began.elapsed()) {
+        match judge(
+            &board.services(),
+            is_service,
+            &baseline,
+            (began.elapsed(), timeout),
+        ) {
             Verdict::Wait => time::sleep(POLL_INTERVAL).await,
             Verdict::Serves => {
                 tracing::info!("rollout: the new revision serves");
@@ -107,6 +106,14 @@ async fn try_start(board: &StatusBoard, handle: &Handle, file: &Path) {
     handle.shut_down(reason);
 }
 
+/// The former front-end's start shows how large the cloud was. After a restore or a migration, which have no limit themselves, the
+/// duration of this `preparation` shows how large it is now.
+fn start_timeout(baseline: &Baseline, preparation: Duration) -> Duration {
+    let seconds = baseline.start_seconds.max(preparation.as_secs_f64());
+    let scaled = Duration::try_from_secs_f64(seconds * START_TIMEOUT_FACTOR);
+    scaled.unwrap_or_default().max(MIN_START_TIMEOUT)
+}
+
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
     Wait,
@@ -117,9 +124,9 @@ enum Verdict {
 /// A canary needs the essential units, and every service that worked before. A task may need several attempts.
 fn judge(
     units: &[ServiceView],
-    is_service: impl Fn(&String) -> bool,
+    is_service: impl Fn(&str) -> bool,
     baseline: &Baseline,
-    elapsed: Duration,
+    (elapsed, timeout): (Duration, Duration),
 ) -> Verdict {
     let is_needed = |unit: &&ServiceView| unit.essential || baseline.ready_services.contains(&unit.name);
     let missing: Vec<_> = units
@@ -139,8 +146,6 @@ fn judge(
     if let Some(unit) = missing.iter().find(has_failed) {
         return fails(unit, format!("{} has failed", unit.name));
     }
-    let scaled = Duration::try_from_secs_f64(baseline.start_seconds * START_TIMEOUT_FACTOR);
-    let timeout = scaled.unwrap_or_default().max(MIN_START_TIMEOUT);
     match missing.first() {
         None => Verdict::Serves,
         Some(unit) if elapsed > timeout => fails(
@@ -183,15 +188,30 @@ mod tests {
         if former_seconds > 0.0 {
             baseline.ready_services.insert("fireedge".to_owned());
         }
-        let is_service = |name: &String| name != "bootstrap";
+        let is_service = |name: &str| name != "bootstrap";
         match judge(
             &units.collect::<Vec<_>>(),
             is_service,
             &baseline,
-            Duration::from_secs(seconds),
+            (
+                Duration::from_secs(seconds),
+                start_timeout(&baseline, Duration::ZERO),
+            ),
         ) {
             Verdict::Fails { cause, .. } => cause,
             other => format!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn a_cloud_that_was_restored_over_a_small_one_gets_more_time() {
+        let mut small = Baseline::default();
+        small.start_seconds = 5.0;
+        for (preparation, timeout) in [(2, 30), (100, 300)] {
+            assert_eq!(
+                start_timeout(&small, Duration::from_secs(preparation)).as_secs(),
+                timeout
+            );
         }
     }
 

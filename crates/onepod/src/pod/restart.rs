@@ -4,7 +4,7 @@
 //! replaces one pod after the other. So only the pod that is replaced first leaves its restarts to the kubelet.
 
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 use std::{env, fs, io};
@@ -15,7 +15,7 @@ use onepod_settings::Settings;
 use rustix::process::{Pid, Signal, getpid, kill_process_group};
 use tokio::time;
 
-use super::own_revision;
+use super::own_revision::{self, Environment};
 
 /// The kubelet's backoff, which begins again after twice the longest delay.
 const MIN_DELAY: Duration = Duration::from_secs(10);
@@ -26,27 +26,22 @@ pub(crate) struct Restart {
     stop: StopRequests,
     /// Otherwise this pod exits. Only process 1 can end everything that a failed start has left.
     pub(super) repeats_failed_start: bool,
-    /// The variables that name copies of the files with this start's settings.
-    own_revision: Vec<(&'static str, PathBuf)>,
 }
 
 impl Restart {
     pub(crate) fn new(settings: &Settings, paths: &Paths, stop: StopRequests) -> Self {
-        let copied = settings
-            .pod_revision()
-            .map(|_| own_revision::keep(settings, paths));
-        let own_revision = copied.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
+        if settings.pod_revision().is_some()
+            && let Err(error) = own_revision::keep(settings, paths)
+        {
             tracing::warn!(
                 "rollout: after a failed upgrade, this front-end may get the new settings too: {error}"
             );
-            Vec::new()
-        });
+        }
         let is_later = settings
             .pod_updated_first()
             .is_some_and(|first| first != onepod_os::host::name());
         Self {
             stop,
-            own_revision,
             repeats_failed_start: settings.has_standby() && is_later && getpid().is_init(),
         }
     }
@@ -54,25 +49,39 @@ impl Restart {
     pub(super) async fn after_failure(self, paths: &Paths) -> io::Result<()> {
         // This is kill(-1), which fails if the container has no other process.
         let _ = kill_process_group(Pid::INIT, Signal::KILL);
-        self.after(next_delay(&paths.restart_delay())?, Vec::new()).await
+        self.after(next_delay(&paths.restart_delay())?, None).await
     }
 
     /// Starts again at once, with the settings that have worked.
-    pub(super) async fn with_own_revision(mut self) -> io::Result<()> {
-        let variables = std::mem::take(&mut self.own_revision);
-        self.after(Duration::ZERO, variables).await
+    pub(super) async fn with_own_revision(self, paths: &Paths) -> io::Result<()> {
+        self.after(Duration::ZERO, own_revision::kept_environment(paths))
+            .await
     }
 
     /// Replaces this process. Returns only if the pod is stopped meanwhile, or with an error.
-    async fn after(mut self, delay: Duration, variables: Vec<(&str, PathBuf)>) -> io::Result<()> {
+    async fn after(mut self, delay: Duration, environment: Option<Environment>) -> io::Result<()> {
         if time::timeout(delay, self.stop.next()).await.is_ok() {
             return Ok(());
         }
-        Err(Command::new(env::current_exe()?)
-            .args(env::args_os().skip(1))
-            .envs(variables)
-            .exec())
+        replace_process(environment)
     }
+}
+
+/// Gives a new container of an outdated pod the settings of that pod's revision. Call this before the settings are read.
+pub(crate) fn return_to_own_revision(paths: &Paths) -> io::Result<()> {
+    if own_revision::is_displaced(paths) {
+        return replace_process(own_revision::kept_environment(paths));
+    }
+    Ok(())
+}
+
+/// Runs the same command again, by default with the same environment. Returns only with an error.
+fn replace_process(environment: Option<Environment>) -> io::Result<()> {
+    let mut command = Command::new(env::current_exe()?);
+    if let Some(environment) = environment {
+        command.env_clear().envs(environment);
+    }
+    Err(command.args(env::args_os().skip(1)).exec())
 }
 
 /// Doubles the delay, which `file` keeps for the next process.

@@ -31,6 +31,8 @@ pub(crate) enum StartError {
     Log(io::Error),
     #[error("cannot handle signals: {0}")]
     Signals(io::Error),
+    #[error("cannot start with the settings of this pod's revision: {0}")]
+    OwnRevision(io::Error),
     #[error("cannot become the reaper of orphans: {0}")]
     Reaper(io::Error),
     #[error("cannot find out the user of this process: {0}")]

@@ -6,8 +6,9 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 use support::http;
 use support::pod::Pod;
 
+use crate::backup_steps;
 use crate::lease::{start_standby, wait_standby};
-use crate::pods::add_second;
+use crate::pods::{add_second, add_second_with_backups};
 use crate::prelude::*;
 
 const TIMEOUT: Duration = Duration::from_mins(2);
@@ -157,6 +158,67 @@ fn a_killed_canary_gets_one_attempt_and_the_former_pod_keeps_its_settings(bed: &
         ensure!(probe(8081, "Outdated")?);
         Ok(())
     })?;
+    bed.check_data()
+}
+
+#[fault]
+fn a_new_container_keeps_its_settings_only_while_its_pod_is_outdated(bed: &mut TestBed) -> Result<()> {
+    prepare(bed)?;
+    bed.pod.set_config("oned: {MAX_CONN: 21}")?;
+    bed.pod.set("OPENNEBULA_HOSTNAME", "old-name");
+    let mut container = bed.start_services()?;
+    fs::write(bed.pod.path("-site/config.yaml"), "oned: {MAX_CONN: 22}")?;
+    bed.pod.set("OPENNEBULA_HOSTNAME", "new-name");
+    for (position, settings) in [
+        ("Outdated", ["<MAX_CONN><![CDATA[21]]>", "old-name"]),
+        ("Settled", ["<MAX_CONN><![CDATA[22]]>", "new-name"]),
+    ] {
+        until("the record of the position", TIMEOUT, || {
+            probe(8080, position)?;
+            let is_outdated = container
+                .exec(&[], &["test", "-e", "/run/onepod/outdated"])?
+                .success()
+                .is_ok();
+            ensure!(is_outdated == (position == "Outdated"));
+            Ok(())
+        })?;
+        container.kill()?;
+        container = bed.start_services()?;
+        expect(&bed.call("one.system.config", &[])?, &settings)?;
+    }
+    bed.check_data()
+}
+
+#[fault]
+fn the_former_pod_serves_the_cloud_that_a_failed_canary_has_restored(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("STATEFULSET_REVISION", "first");
+    let mut second = add_second_with_backups(bed)?;
+    second.share_volume(&bed.pod)?;
+    let backup = backup_steps::create_backed_up(bed)?;
+    bed.image.replace_program("usr/bin/oned", ONED)?;
+    let mut former = bed.start_services()?;
+    bed.call("one.group.allocate", &[Text("after-the-backup")])?;
+
+    second.set("STATEFULSET_REVISION", "second");
+    second.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
+    second.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    fs::write(second.path("tmp/fail"), "")?;
+    let mut canary = bed.start_other(&mut second)?;
+    during_update("the end of the canary", || {
+        Ok(canary.output().contains("gives the lease back"))
+    })?;
+    ensure!(canary.wait()? == 1, "{}", canary.output());
+    during_update(
+        "the former front-end",
+        || Ok(former.get("/readyz")?.status == 200),
+    )?;
+    former.wait_started()?;
+    let groups = bed.call("one.grouppool.info", &[])?;
+    ensure!(
+        !groups.contains("after-the-backup"),
+        "nothing was restored: {}",
+        canary.output()
+    );
     bed.check_data()
 }
 

@@ -23,7 +23,7 @@ pub(in crate::lease) const EXCHANGE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a lease holder's request to be replaced, or a standby's offer to take over, stays valid. If the
 /// holder is hung or cannot connect, it gives the lease up only after a standby has repeated its offer for
 /// longer than this. So an offer made just before the problem hits the standby too has no effect.
-pub(in crate::lease) const MESSAGE_LIFETIME: Duration = Duration::from_secs(3);
+pub(in crate::lease) const MESSAGE_LIFETIME: Duration = onepod_status::rollout::MESSAGE_LIFETIME;
 
 /// How long Kubernetes must have seen a standby as fit for clients before the standby offers to replace an
 /// unreachable lease holder. After an outage of the Kubernetes API, all nodes can count as lost, and return
