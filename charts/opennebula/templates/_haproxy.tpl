@@ -2,10 +2,14 @@
 {{- define "opennebula.apiProxy.config" -}}
 {{- $maxCalls := int .Values.apiProxy.maxCalls -}}
 {{- $waitSeconds := int .Values.apiProxy.waitSeconds -}}
-{{- $onedConnections := 15 -}}
+{{- /* onepod raises oned's backlog, but never writes to a mounted file. */ -}}
+{{- $hasOwnFile := regexMatch `"mountPath":"/etc/one(/oned[.]conf)?/?"` (toJson .Values.extraVolumeMounts) -}}
+{{- $oned := dict "MAX_CONN" 15 "MAX_CONN_BACKLOG" (ternary 15 1024 $hasOwnFile) -}}
 {{- range $key, $value := (.Values.config | default dict).oned -}}
-{{- if and (eq (upper $key) "MAX_CONN") (gt (int $value) 0) }}{{ $onedConnections = int $value }}{{ end -}}
+{{- if and (hasKey $oned (upper $key)) (gt (int $value) 0) }}{{ $_ := set $oned (upper $key) (int $value) }}{{ end -}}
 {{- end -}}
+{{- /* After a handover, all pods connect at once, and the kernel may reset the connections beyond the backlog. */ -}}
+{{- $onedConnections := div $oned.MAX_CONN_BACKLOG (max 1 (int .Values.apiProxy.replicas)) | min $oned.MAX_CONN | max 1 -}}
 {{- $ports := include "opennebula.apiProxy.ports" . | fromYaml -}}
 global
   log stdout format raw daemon

@@ -56,6 +56,23 @@ The wait is bounded, only connections are repeated, and a stop outlasts the wait
           /spec/template/spec/terminationGracePeriodSeconds: 900
           /spec/template/spec/containers/haproxy/lifecycle/preStop/exec/command: [/bin/sh, /etc/api-proxy/drain.sh, "2633", "2474", "5030"]
 
+All pods of the proxy together pass on no more calls than oned's backlog holds:
+  - values: {apiProxy: {enabled: true}, config: {oned: {max_conn: 60}}}
+    objects:
+      ConfigMap/opennebula-api-proxy:
+        contains: {/data/haproxy.cfg: ['tcp-ut 1m maxconn 60\n']}
+  - values: {apiProxy: {enabled: true, replicas: 3}, config: {oned: {MAX_CONN_BACKLOG: 30}}}
+    objects:
+      ConfigMap/opennebula-api-proxy:
+        contains: {/data/haproxy.cfg: ['tcp-ut 1m maxconn 10\n']}
+  - values:
+      apiProxy: {enabled: true}
+      extraVolumes: [{name: mine, configMap: {name: mine}}]
+      extraVolumeMounts: [{name: mine, mountPath: /etc/one/oned.conf, subPath: oned.conf}]
+    objects:
+      ConfigMap/opennebula-api-proxy:
+        contains: {/data/haproxy.cfg: ['tcp-ut 1m maxconn 7\n']}
+
 The proxy forwards only the services that exist:
   - values: {apiProxy: {enabled: true}, image: {tag: "7.0.0"}, oneflow: {enabled: false}, onegate: {enabled: false}}
     objects:
