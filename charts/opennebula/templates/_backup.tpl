@@ -87,7 +87,7 @@ The kubelet supplies the namespace, because tools such as Velero and Kustomize m
 {{- if and $repository (not (hasPrefix "/" $repository)) -}}
 {{- $port := 443 -}}
 {{- if hasPrefix "sftp:" $repository }}{{ $port = 22 }}{{ else if contains "http://" $repository }}{{ $port = 80 }}{{ end -}}
-{{- with regexFind "//[^/]+:[0-9]+(/|$)" $repository }}{{ $port = splitList ":" . | last | trimSuffix "/" | int }}{{ end -}}
+{{- with regexFind "(//|^s3:)[^/]+:[0-9]+(/|$)" $repository }}{{ $port = splitList ":" . | last | trimSuffix "/" | int }}{{ end -}}
 {{- $port -}}
 {{- end -}}
 {{- end -}}

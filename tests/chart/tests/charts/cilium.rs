@@ -116,6 +116,13 @@ fn a_database_behind_a_service_needs_no_further_value() {
 }
 
 #[test]
+fn the_port_of_a_repository_is_opened_also_without_a_scheme() {
+    let objects = with_repository("s3:s3.example.org:9000/one");
+    let mut rules = of_kind(&objects, "NetworkPolicy").map(|policy| policy.at("/spec/egress").to_string());
+    assert!(rules.any(|rules| rules.contains(r#""port":9000"#)));
+}
+
+#[test]
 fn a_repository_outside_of_the_cluster_opens_no_namespace() {
     for repository in [
         "s3:https://s3.example.org/one",
