@@ -86,6 +86,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
 {{- if .Chart.IsRoot }}{{ $_ := set $release "created" (compact $created | uniq | sortAlpha) }}{{ end -}}
 {{- $inventory := dict
       "release" .Release.Name
+      "revision" .Release.Revision
       "chart" .Chart.Name
       "database" $server
       "rendered" $rendered

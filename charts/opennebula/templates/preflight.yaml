@@ -53,7 +53,7 @@ rules:
   - {apiGroups: [""], resources: [services], verbs: [list]}
   {{- end }}
   {{- /* Helm can grant only what its own account has, and the account of an installed release may lack this. */}}
-  {{- if .Release.IsInstall }}
+  {{- if and .Release.IsInstall .Values.upgrade.trials }}
   - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
   {{- end }}
   # Only for a dry run.

@@ -35,6 +35,7 @@ mod database;
 mod datastores;
 #[cfg(test)]
 mod fixture;
+mod helm_record;
 mod installation;
 mod installed_files;
 mod objects;
@@ -153,7 +154,7 @@ async fn check(
         }
         read => read?,
     };
-    report.conclude(version::check(&namespace).await)?;
+    report.conclude(version::check(&upgrade, &namespace).await)?;
     let settings = match scope {
         Scope::All(settings) | Scope::WithoutLogin(settings) => Some(settings),
         Scope::Data(settings) => settings,

@@ -1,15 +1,15 @@
 //! Asks the API server whether it would create the pods of the StatefulSets that do not exist yet. Otherwise Helm would wait until its
 //! timeout, and only an event of the StatefulSet would have the cause.
 //!
-//! The dry run differs from the real creation: the release's other objects are missing, and the Job asks instead of the StatefulSet
-//! controller. A rejection that either difference may explain is only a warning.
+//! The dry run differs from the real creation: the release's other objects and a post-renderer's changes are missing, and the Job asks
+//! instead of the StatefulSet controller. A rejection that such a difference may explain is only a warning.
 
 use k8s_openapi::api::core::v1::{Pod, PodSpec, ResourceQuota};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
+use serde_json::Value;
 
-use super::Finding;
 use super::admission::{DRY_RUN, has_room};
 use super::quantity::{ROUNDING, quantity};
 use super::rejection::{self, Cause, PAGE};
@@ -17,6 +17,7 @@ use super::release::Release;
 use super::resources::amount;
 use super::upgrade::Upgrade;
 use super::workload::{Component, Side, Workload};
+use super::{Finding, helm_record};
 use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};
 
@@ -43,6 +44,16 @@ const NEUTRAL_KINDS: [&str; 19] = [
     "User",
 ];
 
+/// The kinds that the chart installs beside those of its inventory.
+const AUXILIARY_KINDS: [&str; 6] = [
+    "PodDisruptionBudget",
+    "PodMonitor",
+    "PrometheusRule",
+    "Role",
+    "RoleBinding",
+    "ServiceMonitor",
+];
+
 /// The owner of a pod needs an id, which a dry run does not look up.
 const PLACEHOLDER_UID: &str = "00000000-0000-0000-0000-000000000000";
 
@@ -67,7 +78,11 @@ pub(super) async fn check(
             }
         }
     }
+    if newcomers.is_empty() {
+        return Ok(Vec::new());
+    }
     let admission = Admission {
+        is_predictable: is_predictable(upgrade.release, &newcomers, namespace).await,
         release: upgrade.release,
         job,
         namespace,
@@ -95,7 +110,38 @@ pub(super) async fn check(
     Ok(findings)
 }
 
+/// Whether the real pods are those that the chart has rendered, and the release brings no object that may change their admission.
+async fn is_predictable(release: &Release, newcomers: &[&Workload], namespace: &Namespace) -> bool {
+    let Some(manifests) = helm_record::manifests(release, namespace).await else {
+        return false;
+    };
+    let is_applied_unchanged = |new: &&Workload| {
+        let rendered = release.manifest(new.component);
+        let fields = ["/kind", "/metadata/name", "/spec"];
+        let is_same = |applied: &Value| {
+            fields
+                .iter()
+                .all(|field| applied.pointer(field) == rendered.pointer(field))
+        };
+        manifests.iter().any(is_same)
+    };
+    let mut rendered = release
+        .inventory
+        .rendered
+        .iter()
+        .filter_map(|id| id.split('/').next());
+    let mut applied = manifests
+        .iter()
+        .filter_map(|manifest| manifest.get("kind")?.as_str());
+    // The record lacks the objects of a parent chart's hooks.
+    !release.has_parent_chart()
+        && rendered.all(|kind| NEUTRAL_KINDS.contains(&kind))
+        && applied.all(|kind| NEUTRAL_KINDS.contains(&kind) || AUXILIARY_KINDS.contains(&kind))
+        && newcomers.iter().all(is_applied_unchanged)
+}
+
 struct Admission<'a> {
+    is_predictable: bool,
     release: &'a Release,
     job: &'a Pod,
     namespace: &'a Namespace,
@@ -134,7 +180,7 @@ impl Admission<'_> {
             return Ok(Some(spec));
         }
         let is_certain = match cause {
-            _ if self.may_change_rules() => false,
+            _ if !self.is_predictable => false,
             Cause::MissingObject => false,
             Cause::FullQuota => !self.has_pods,
             Cause::Policy if has_stand_in && is_about_stand_in(&message) => false,
@@ -150,7 +196,7 @@ impl Admission<'_> {
         Ok(None)
     }
 
-    /// The inner error is a verdict about the pod. The outer one says that there is none.
+    /// The inner error is a rejection of the pod. The outer one says that the API server has not judged the pod.
     async fn dry_run(
         &self,
         owner: &Workload,
@@ -174,14 +220,14 @@ impl Admission<'_> {
             spec: Some(spec),
             status: None,
         };
-        let no_verdict = [
+        let not_judged = [
             "cannot create resource",
             "does not support dry run",
             "status unknown for quota",
         ];
         match self.namespace.create(&pod, &DRY_RUN).await {
             Err(RequestError::Status(400 | 403 | 422, message))
-                if !no_verdict.iter().any(|words| message.contains(words)) =>
+                if !not_judged.iter().any(|words| message.contains(words)) =>
             {
                 Ok(Err(message))
             }
@@ -206,17 +252,6 @@ impl Admission<'_> {
         } else {
             None
         }
-    }
-
-    /// Whether the release may bring an object with which the real pod gets another verdict.
-    fn may_change_rules(&self) -> bool {
-        let mut kinds = self
-            .release
-            .inventory
-            .rendered
-            .iter()
-            .filter_map(|id| id.split('/').next());
-        self.release.has_parent_chart() || kinds.any(|kind| !NEUTRAL_KINDS.contains(&kind))
     }
 
     /// The Job's pod was admitted when its controller asked. If a copy is not, the policy objects to who asks.
@@ -264,7 +299,7 @@ impl Admission<'_> {
             names.join(" and ")
         );
         // The cloud serves with one of several front-ends.
-        let is_certain = !lacking(|_| 1).is_empty() && !self.has_pods && !self.may_change_rules();
+        let is_certain = !lacking(|_| 1).is_empty() && !self.has_pods && self.is_predictable;
         Some(if is_certain {
             Finding::Refusal(format!("The {text}"))
         } else {

@@ -30,6 +30,8 @@ pub struct Release {
 pub(super) struct Inventory {
     /// The name of the Helm release.
     pub(super) release: String,
+    /// The number of the new revision.
+    pub(super) revision: u32,
     /// The name of the chart, or its alias in a parent chart.
     pub(super) chart: String,
     /// The name of the chart's MariaDB, also if the new release has none.

@@ -88,7 +88,11 @@ fn a_preflight_without_a_role_warns_of_kubernetes_that_replaces_no_unready_pod()
 
 #[test]
 fn only_an_installation_grants_the_preflight_a_look_at_limits() {
-    for (flags, is_granted) in [(&[][..], true), (&["--is-upgrade"], false)] {
+    for (flags, is_granted) in [
+        (&[][..], true),
+        (&["--is-upgrade"], false),
+        (&["--set=upgrade.trials=false"], false),
+    ] {
         for manifests in templates(flags, &json!({})) {
             let objects = objects(&manifests.unwrap());
             let rules = find(&objects, "Role", "opennebula-preflight").at("/rules");

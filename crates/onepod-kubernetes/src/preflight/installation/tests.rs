@@ -1,6 +1,12 @@
 //! The messages are those of kube-apiserver 1.34.
 
-use serde_json::{Value, json};
+use std::io::Write as _;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use serde_json::json;
 
 use super::*;
 use crate::api_server::ApiServer;
@@ -14,6 +20,8 @@ const POLICY: &str = r#"pods "one-0" is forbidden: ValidatingAdmissionPolicy 'te
 struct Site {
     server: ApiServer,
     release: Value,
+    /// Changes the manifests that Helm records. Without any, there is no record.
+    post_renderer: fn(&mut Vec<Value>),
 }
 
 impl Site {
@@ -26,9 +34,11 @@ impl Site {
         let mut fixture = Fixture::new();
         fixture.pod()["serviceAccountName"] = json!("one");
         fixture.release["created"] = json!(["one"]);
+        fixture.release["inventory"]["revision"] = json!(1);
         Self {
             server,
             release: fixture.release,
+            post_renderer: |_| {},
         }
     }
 
@@ -38,8 +48,24 @@ impl Site {
         self.release["database"] = json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec});
     }
 
+    fn store_record(&self) {
+        let mut manifests = vec![self.release["frontEnd"].clone(), self.release["database"].clone()];
+        (self.post_renderer)(&mut manifests);
+        if manifests.is_empty() {
+            return;
+        }
+        let documents: Vec<_> = manifests.iter().map(Value::to_string).collect();
+        let record = json!({"manifest": documents.join("\n---\n")});
+        let mut compressed = GzEncoder::new(Vec::new(), Compression::fast());
+        compressed.write_all(record.to_string().as_bytes()).unwrap();
+        let text = STANDARD.encode(compressed.finish().unwrap());
+        self.server
+            .put_secret("sh.helm.release.v1.one.v1", &[("release", &text)], false);
+    }
+
     /// One line or more for each finding, which begins with its kind.
     async fn findings(&self) -> String {
+        self.store_record();
         let release = serde_json::from_value(self.release.clone()).unwrap();
         let upgrade = Upgrade::new(&release, &[]).unwrap();
         let main = json!({"name": "preflight", "resources": {"requests": {"memory": "32Mi"}}});
@@ -106,10 +132,26 @@ async fn objects_that_come_later_refuse_nothing() {
 }
 
 #[tokio::test]
-async fn a_release_that_may_change_the_rules_gets_a_warning() {
-    let mut site = Site::rejecting(&[DEFAULT_LIMIT]).await;
-    site.release["inventory"]["rendered"] = json!(["LimitRange/team-defaults"]);
-    site.expect("warning", "resources.limits.memory").await;
+async fn a_release_that_may_change_the_pods_or_the_rules_gets_a_warning() {
+    let post_renderers: [fn(&mut Vec<Value>); 3] = [
+        |manifests| manifests.push(json!({"kind": "LimitRange"})),
+        |manifests| {
+            let main = &mut manifests[0]["spec"]["template"]["spec"]["containers"][0];
+            main["resources"]["limits"] = json!({"memory": "4Gi"});
+        },
+        Vec::clear,
+    ];
+    for post_renderer in post_renderers {
+        let mut site = Site::rejecting(&[DEFAULT_LIMIT]).await;
+        site.post_renderer = post_renderer;
+        site.expect("warning", "resources.limits.memory").await;
+    }
+
+    let mut with_extra_object = Site::rejecting(&[DEFAULT_LIMIT]).await;
+    with_extra_object.release["inventory"]["rendered"] = json!(["RoleBinding/exemption"]);
+    with_extra_object
+        .expect("warning", "resources.limits.memory")
+        .await;
 
     let mut below_parent = Site::rejecting(&[DEFAULT_LIMIT]).await;
     below_parent.release["created"] = Value::Null;
