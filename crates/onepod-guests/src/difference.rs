@@ -88,6 +88,10 @@ impl Objection {
         )
     }
 
+    pub(crate) fn is_successor(&self) -> bool {
+        matches!(self, Self::Successor { .. })
+    }
+
     pub(crate) fn is_predecessor(&self) -> bool {
         matches!(self, Self::Predecessor { .. })
     }

@@ -8,6 +8,7 @@ use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
 use crate::difference::{Difference, DifferenceKind, Objection};
+use crate::front_end::Host;
 use crate::guest::Whereabouts;
 use crate::record::Record;
 use crate::step::{self, Step};
@@ -26,6 +27,9 @@ pub struct Report {
     unreadable: Vec<String>,
     waiting: Vec<Waiting>,
     remarks: Vec<String>,
+    /// The hosts that were registered or enabled after the last examination.
+    #[serde(skip)]
+    new_hosts: Vec<String>,
     #[serde(skip)]
     dismissed: BTreeSet<i32>,
     /// The images that the listed guests use.
@@ -70,7 +74,10 @@ impl Report {
     pub async fn read(front_end: FrontEnd<'_>) -> Result<Self, BoxError> {
         let record = Record::load(front_end).await?.unwrap_or_default();
         let orders = orders::waiting(&record, front_end).await?;
-        let mut report = Self::of(record);
+        let mut report = Self {
+            new_hosts: new_hosts(front_end.hosts().await?, &record),
+            ..Self::of(record)
+        };
         for order in orders {
             report.add_order(order.name, order.description);
         }
@@ -93,6 +100,7 @@ impl Report {
             remarks: remarks.collect(),
             unreadable: record.unreadable.names(),
             waiting: Vec::new(),
+            new_hosts: Vec::new(),
             unverified: record.unverified,
             silent_hosts: record.silent,
             dismissed: record.dismissed,
@@ -153,6 +161,12 @@ impl Report {
         if !self.lists_guests() {
             lines.push("No guest differs from the database".to_owned());
         }
+        if !self.new_hosts.is_empty() {
+            lines.push(format!(
+                "This list is from before the examination of {}: run `onepod recover` again in a minute.",
+                format::list(&self.new_hosts)
+            ));
+        }
         lines.extend(self.lines_of_orders());
         lines.extend(
             self.remarks
@@ -179,7 +193,7 @@ impl Report {
         let mut lines = Vec::new();
         if self.guests.iter().any(|entry| entry.step == Step::Remove) {
             lines.push(
-                "First register the hosts that were added after the backup, and mount or copy all datastores: a guest that was not found can be there."
+                "Before a removal, make sure that the hosts that were added after the backup are registered, and all datastores are mounted or copied."
                     .to_owned(),
             );
         }
@@ -227,6 +241,12 @@ impl Entry {
             format!("  next step: {}.", self.next_step),
         ]
     }
+}
+
+fn new_hosts(mut hosts: BTreeMap<String, Host>, record: &Record) -> Vec<String> {
+    let was_asked = |name: &String| record.examined.contains(name) || record.silent.contains_key(name);
+    hosts.retain(|name, host| record.since > 0 && !host.is_offline && !was_asked(name));
+    hosts.into_keys().collect()
 }
 
 /// A file in a guest's folder is named from its datastore on, because each source spells the directory above that differently.
@@ -288,7 +308,7 @@ fn finding(difference: &Difference, record: &Record) -> String {
         DifferenceKind::Missing if *expected == Whereabouts::Nowhere => {
             "has not been deployed, according to the database".to_owned()
         }
-        DifferenceKind::Missing if objections.is_empty() => {
+        DifferenceKind::Missing if objections.iter().all(Objection::is_successor) => {
             format!("was on {expected}, and neither its folder nor a volume of its own was found")
         }
         DifferenceKind::Missing => format!("was on {expected}, and its folder was not found"),
@@ -337,4 +357,32 @@ fn a_disk_has_one_name_whatever_reports_it() {
         assert_eq!(disk_name(source), "0/7/disk.1");
     }
     assert_eq!(disk_name("one/one-3-7-0"), "one/one-3-7-0");
+}
+
+#[test]
+fn a_list_names_the_hosts_that_its_examination_has_not_asked() {
+    let last_line = |since| {
+        let record = Record {
+            since,
+            examined: ["old".to_owned()].into(),
+            ..Record::default()
+        };
+        let host = |(name, is_offline): (&str, bool)| {
+            (
+                name.to_owned(),
+                Host {
+                    is_offline,
+                    ..Host::default()
+                },
+            )
+        };
+        let hosts = [("old", false), ("new", false), ("offline", true)].map(host);
+        let report = Report {
+            new_hosts: new_hosts(hosts.into(), &record),
+            ..Report::of(record)
+        };
+        report.lines().pop().unwrap()
+    };
+    assert!(last_line(1).contains("before the examination of new:"));
+    assert_eq!(last_line(0), "No guest differs from the database");
 }

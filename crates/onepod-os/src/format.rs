@@ -58,12 +58,11 @@ pub fn count(number: usize, one: &str, many: &str) -> String {
 #[must_use]
 pub fn list(names: &[impl AsRef<str>]) -> String {
     const SHOWN: usize = 5;
-    let mut text: Vec<_> = names.iter().take(SHOWN).map(AsRef::as_ref).collect();
-    let more = format!("{} more", names.len().saturating_sub(SHOWN));
-    if names.len() > SHOWN {
-        text.push(&more);
+    let shown = Vec::from_iter(names.iter().take(SHOWN).map(AsRef::as_ref)).join(", ");
+    match names.len().saturating_sub(SHOWN) {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
     }
-    text.join(", ")
 }
 
 /// Bytes as hexadecimal digits.
@@ -102,7 +101,7 @@ mod tests {
         assert_eq!(list(&["a", "b"]), "a, b");
         assert_eq!(
             list(&["a", "b", "c", "d", "e", "f", "g", "h"]),
-            "a, b, c, d, e, 3 more"
+            "a, b, c, d, e and 3 more"
         );
     }
 

@@ -116,7 +116,7 @@ fn canary_and_earlier_release() -> Result<()> {
     })
 }
 
-fn missing_driver() -> Value {
+pub(crate) fn missing_driver() -> Value {
     let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
     json!({"config": {"oned": {"VM_MAD[NAME=site]": driver, SETTING: 599}}})
 }

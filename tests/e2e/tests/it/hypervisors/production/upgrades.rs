@@ -43,12 +43,7 @@ pub(super) fn good(release: &Release, site: &Site<'_>) -> Result<()> {
 }
 
 pub(super) fn missing_driver(release: &Release, site: &Site<'_>) -> Result<()> {
-    let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
-    bad(
-        release,
-        site,
-        &json!({"config": {"oned": {"VM_MAD[NAME=site]": driver}}}),
-    )?;
+    bad(release, site, &crate::canary::missing_driver())?;
     expect_cause(release, &["driver"])
 }
 
