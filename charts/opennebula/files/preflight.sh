@@ -6,8 +6,10 @@
 set -eu
 
 refuse() {
+  before_repetition="If the refused command was a rollback, Helm needs one more: see docs/rollback.md."
+  is_there "$PREFLIGHT/installed" || before_repetition="After a refused 'helm install', run 'helm uninstall' first, because the release's name is taken."
   printf '%s\n' "$1" "The preflight has stopped the release before it changed anything. Correct the values or Secrets, and try again." \
-    "If the refused command was a rollback, Helm needs one more: see docs/rollback.md." >&2
+    "$before_repetition" >&2
   exit 64
 }
 

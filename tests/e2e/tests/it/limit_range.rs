@@ -19,7 +19,11 @@ fn limit_range(release: &mut Release) -> Result<()> {
         release.cluster.create::<LimitRange>(range)?;
         expect_failure(
             release.helm.install_defaults(),
-            &["LimitRange team-defaults", "Set resources.limits.memory"],
+            &[
+                "LimitRange team-defaults",
+                "Set resources.limits.memory",
+                "helm uninstall",
+            ],
         )?;
         let sets = release.cluster.names::<StatefulSet>()?;
         ensure!(sets.is_empty(), "the refused release has installed {sets:?}");
