@@ -58,7 +58,8 @@ pub fn count(number: usize, one: &str, many: &str) -> String {
 #[must_use]
 pub fn list(names: &[impl AsRef<str>]) -> String {
     const SHOWN: usize = 5;
-    let shown = Vec::from_iter(names.iter().take(SHOWN).map(AsRef::as_ref)).join(", ");
+    let shown: Vec<_> = names.iter().take(SHOWN).map(AsRef::as_ref).collect();
+    let shown = shown.join(", ");
     match names.len().saturating_sub(SHOWN) {
         0 => shown,
         more => format!("{shown} and {more} more"),
