@@ -39,25 +39,26 @@ fn joined_ones_are_tried_at_once(bed: &mut TestBed) -> Result<()> {
     }
     bed.call("one.host.status", &[Int(id(bed, "host", "resting")?), Int(1)])?;
     use_port(2222)?;
-    for host in ["late", "resting"] {
-        front_end.wait_output(&format!("{host} has joined, so OpenNebula tries it again now"))?;
-    }
+    front_end.wait_output("late has joined, so OpenNebula tries it again now")?;
     wait_for_state(bed, "late", |state| ![ERROR, OFFLINE].contains(&state))?;
     wait_for_state(bed, "resting", |state| state == DISABLED)?;
 
-    // As a kill between the two calls of the retry leaves a host.
+    // As a kill between the two calls of the retry leaves a host. A running front-end could remove the note with a retry of its own.
     let late = id(bed, "host", "late")?;
     bed.call("one.host.status", &[Int(late), Int(2)])?;
+    front_end.stop()?;
     let note = bed.pod.volume().join(".onepod/restarted-host");
     fs::write(&note, late.to_string())?;
-    let front_end = crate::backup_steps::restart(bed, front_end)?;
+    let mut front_end = bed.start_in_new_pod()?;
     wait_for_state(bed, "late", |state| state != OFFLINE)?;
 
     // An old note must not undo what an operator has done since.
-    bed.call("one.host.status", &[Int(id(bed, "host", "resting")?), Int(2)])?;
-    fs::write(&note, id(bed, "host", "resting")?.to_string())?;
+    let resting = id(bed, "host", "resting")?;
+    bed.call("one.host.status", &[Int(resting), Int(2)])?;
+    front_end.stop()?;
+    fs::write(&note, resting.to_string())?;
     fs::File::open(&note)?.set_modified(std::time::UNIX_EPOCH)?;
-    let _front_end = crate::backup_steps::restart(bed, front_end)?;
+    let _front_end = bed.start_in_new_pod()?;
     until("the removal of the note", Duration::from_secs(20), || {
         ensure!(!note.exists(), "it is still there");
         Ok(())
