@@ -115,6 +115,7 @@ impl Report {
 
     pub fn is_empty(&self) -> bool {
         !self.lists_guests()
+            && self.new_hosts.is_empty()
             && self.unreadable.is_empty()
             && self.waiting.is_empty()
             && self.remarks.is_empty()
@@ -361,7 +362,7 @@ fn a_disk_has_one_name_whatever_reports_it() {
 
 #[test]
 fn a_list_names_the_hosts_that_its_examination_has_not_asked() {
-    let last_line = |since| {
+    let report = |since| {
         let record = Record {
             since,
             examined: ["old".to_owned()].into(),
@@ -377,12 +378,13 @@ fn a_list_names_the_hosts_that_its_examination_has_not_asked() {
             )
         };
         let hosts = [("old", false), ("new", false), ("offline", true)].map(host);
-        let report = Report {
+        Report {
             new_hosts: new_hosts(hosts.into(), &record),
             ..Report::of(record)
-        };
-        report.lines().pop().unwrap()
+        }
     };
+    assert!(!report(1).is_empty() && report(0).is_empty());
+    let last_line = |since| report(since).lines().pop().unwrap();
     assert!(last_line(1).contains("before the examination of new:"));
     assert_eq!(last_line(0), "No guest differs from the database");
 }
