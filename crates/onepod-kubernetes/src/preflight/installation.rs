@@ -183,8 +183,8 @@ impl Admission<'_> {
             _ if !self.is_predictable => false,
             Cause::MissingObject => false,
             Cause::FullQuota => !self.has_pods,
-            Cause::Policy if has_stand_in && is_about_stand_in(&message) => false,
-            Cause::Policy => self.admits_job(new).await,
+            // A policy may exempt the pod by its own account or class, without saying so in its message.
+            Cause::Policy => !has_stand_in && self.admits_job(new).await,
             _ => true,
         };
         let remedy = rejection::remedy(&message, new, self.namespace).await;
@@ -306,19 +306,6 @@ impl Admission<'_> {
             Finding::Warning(format!("the {text}"))
         })
     }
-}
-
-/// Whether a policy may admit the pod with its own account or class. Security context constraints are granted to accounts.
-fn is_about_stand_in(message: &str) -> bool {
-    let message = message.to_lowercase().replace([' ', '-'], "");
-    [
-        "securitycontextconstraint",
-        "serviceaccount",
-        "priorityclass",
-        "runtimeclass",
-    ]
-    .iter()
-    .any(|words| message.contains(words))
 }
 
 fn first_pod_name(workload: &Workload) -> String {

@@ -162,6 +162,7 @@ async fn a_release_that_may_change_the_pods_or_the_rules_gets_a_warning() {
 async fn a_rejection_that_the_dry_run_may_have_caused_is_a_warning() {
     for messages in [
         &[POLICY, POLICY][..],
+        &[NO_ACCOUNT, POLICY],
         &[
             NO_ACCOUNT,
             "unable to validate against any security context constraint",
