@@ -1,4 +1,4 @@
-//! Keeps the settings of this pod's revision: its environment, and the files that the environment names.
+//! Keeps the settings of this pod's revision: its environment, and the files of `ONEPOD_CONFIG` and `ONEPOD_FILES`.
 //!
 //! An upgrade changes the `ConfigMap` and the Secret of the outdated pod too. A front-end that starts again in that pod, after giving
 //! way to a canary or in a new container, would otherwise get the very settings with which the canary fails.
