@@ -110,6 +110,7 @@ const FAULTS: &str = "\
     | test(=recover::guests_that_a_hook_has_not_moved_are_named) \
     | test(=setback::a_detached_image_gets_its_real_size) \
     | test(=setback::a_forgotten_guest_keeps_its_address_vlan_and_image) \
+    | test(=setback::interrupted::an_adoption_can_be_repeated_after_a_failed_fsck) \
     | test(=setback::interrupted::only_a_guest_that_never_booted_is_retried) \
     | test(=setback::orders::oneflow_terminates_nothing) \
     | test(=setback::orders::scheduled_actions_and_retention_wait) \
