@@ -292,6 +292,12 @@ maintenance:
   # ready. `onepod run` in the pod starts the front-end manually.
   enabled: false
 
+move:
+  # `kubectl opennebula move` sets this while a cloud moves in; with Argo CD or Flux, it asks you to. import: maintenance mode. trial:
+  # one front-end runs, the NetworkPolicy admits only clients of this namespace, and the value cloud waits. Empty: no move.
+  # @schema {"enum": ["", "import", "trial"]}
+  phase: ""
+
 # OpenNebula keeps terminated virtual machines for ever. See docs/housekeeping.md.
 purge:
   # Delete those that were terminated more than this many days ago, with their accounting records, and finished services of

@@ -1,8 +1,8 @@
 {{/* The declared cloud (cloud) for onepod. It is always mounted, and optional, so that a change reaches the running pod. */}}
 
-{{/* Not empty if cloud declares an object. */}}
+{{/* Not empty if cloud declares an object. During a move it does not count, because a new image would close the way back. */}}
 {{- define "opennebula.cloud.isDeclared" -}}
-{{- range .Values.cloud }}{{ if . }}yes{{ end }}{{ end -}}
+{{- if not .Values.move.phase }}{{ range .Values.cloud }}{{ if . }}yes{{ end }}{{ end }}{{ end -}}
 {{- end -}}
 
 {{/* The name of the Secret with the declaration. */}}

@@ -27,6 +27,7 @@ A value with which a release has run must not block its upgrade, so a line can b
       "opennebula.checks.storage"
       "opennebula.checks.frontEnds"
       "opennebula.checks.backup"
+      "opennebula.checks.move"
 
       "opennebula.checks.ports"
       "opennebula.checks.nodePorts"

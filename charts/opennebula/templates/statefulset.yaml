@@ -7,13 +7,15 @@ metadata:
   {{- $annotations := dict "checksum/release" (include "opennebula.workload.checksum" .) }}
   {{- with include "opennebula.warnings" . }}{{ $_ := set $annotations "opennebula-warnings" . }}{{ end }}
   {{- with .Values.upgrade.abandon }}{{ $_ := set $annotations "opennebula-abandoned" (toJson .) }}{{ end }}
+  {{- if .Values.move.phase }}{{ $_ := set $annotations "opennebula-move" (include "opennebula.move.annotation" .) }}{{ end }}
   {{- include "opennebula.metadata" (dict "root" . "name" (include "opennebula.fullname" .) "component" "front-end" "annotations" $annotations) | nindent 2 }}
 {{- end }}
 spec:
   {{- $fullname := include "opennebula.fullname" . }}
   {{- $hasStandby := include "opennebula.hasStandby" . }}
   # One is active, by a lease in the database. In maintenance mode nothing keeps tools in two pods apart.
-  replicas: {{ ternary (min 1 .Values.replicas) (int .Values.replicas) .Values.maintenance.enabled }}
+  {{- /* The first start after a move's import must be that of the pod whose volume has the imported files. */}}
+  replicas: {{ ternary (min 1 .Values.replicas) (int .Values.replicas) (or .Values.maintenance.enabled (ne .Values.move.phase "")) }}
   serviceName: {{ $fullname }}-headless
   # With the default, OrderedReady, a pod that never becomes ready also blocks the update that would repair it.
   podManagementPolicy: Parallel

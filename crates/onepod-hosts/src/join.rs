@@ -39,7 +39,7 @@ impl FromStr for PublicUrl {
 }
 
 /// Where the node package comes from, and what the script leaves alone.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 pub struct NodePackage {
     /// A mirror of the apt or dnf repository for the host's distribution [default: the vendor's]
     #[arg(long, value_name = "URL")]
@@ -77,17 +77,51 @@ pub fn script_before(
     settings: &Settings,
     paths: &Paths,
 ) -> Result<String, JoinError> {
+    let place = if next_command == NEXT_COMMAND {
+        "the front-end"
+    } else {
+        "your machine"
+    };
+    let next_step = format!("Next, on {place}: {next_command}");
+    script_with(&next_step, package, release, public_keys, settings, paths)
+}
+
+/// The script for a host of a cloud that moves in. It has an older package, and is registered already.
+pub fn script_for_move(
+    package: &NodePackage,
+    release: &str,
+    public_keys: &[String],
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<String, JoinError> {
+    let package = NodePackage {
+        upgrade: true,
+        ..package.clone()
+    };
+    script_with(
+        "The old front-end still manages it",
+        &package,
+        release,
+        public_keys,
+        settings,
+        paths,
+    )
+}
+
+fn script_with(
+    next_step: &str,
+    package: &NodePackage,
+    release: &str,
+    public_keys: &[String],
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<String, JoinError> {
     let advertised = settings.advertised();
     let address = advertised.ssh_address.as_deref().ok_or(JoinError::NoAddress)?;
     let host_key = files::read_text(&paths.ssh_host_key().with_added_extension("pub"))?;
     let host_key = host_key
         .filter(|_| !public_keys.is_empty())
         .ok_or(JoinError::NoKeys)?;
-    let place = if next_command == NEXT_COMMAND {
-        "the front-end"
-    } else {
-        "your machine"
-    };
     let yes_or_no = |flag| if flag { "yes" } else { "no" };
     Ok(with_variables(
         include_str!("join/join.sh"),
@@ -103,7 +137,7 @@ pub fn script_before(
             ("port", &advertised.ssh_port.to_string()),
             ("host_key", host_key.trim()),
             ("public_keys", &public_keys.join("\n")),
-            ("next_step", &format!("Next, on {place}: {next_command}")),
+            ("next_step", next_step),
         ],
     ))
 }

@@ -162,7 +162,7 @@ fn number<N: FromStr>(configuration: &Document, key: &str, default: N) -> N {
 }
 
 /// A shell script with these variables in the place of its line `# VARIABLES`.
-fn with_variables(script: &str, variables: &[(&str, &str)]) -> String {
+pub fn with_variables(script: &str, variables: &[(&str, &str)]) -> String {
     let assign = |(name, value): &(&str, &str)| format!("{name}={}\n", shell::quoted(value));
     script.replacen(
         "# VARIABLES\n",

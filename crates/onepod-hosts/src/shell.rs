@@ -251,6 +251,6 @@ pub(crate) fn printable(text: &str) -> String {
 }
 
 /// Any text as one word of a shell.
-pub(crate) fn quoted(word: &str) -> String {
+pub fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }

@@ -86,6 +86,8 @@ paths! {
     backups = "var/lib/one/backups"
     /// The database dumps that precede a migration.
     dumps = "var/lib/one/backups/db"
+    /// How far the move of an old cloud has come. Front-ends that share their datastores share this folder too.
+    move_record = "var/lib/one/backups/move.json"
     /// OpenNebula's drivers and probes, those of the packages and those of the user.
     remotes = "var/lib/one/remotes"
     /// The hooks that ran when the pod stopped. The folder is one that several front-ends share.

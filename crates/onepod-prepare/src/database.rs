@@ -67,6 +67,13 @@ pub(crate) struct OpenDatabase {
     pub(crate) guard: Guard,
 }
 
+pub(crate) fn is_in_use(state: &DatabaseState) -> bool {
+    !matches!(
+        state,
+        DatabaseState::Empty | DatabaseState::Incomplete { repeatable: true, .. }
+    )
+}
+
 /// Waits for the database, takes its lease, and classifies its content. `volume` is the lock on the volume.
 /// With `no_restore_pending`, a front-end that could not use the database leaves the lease to the others.
 pub(crate) async fn open(
@@ -232,10 +239,7 @@ impl OpenDatabase {
 
     /// Whether the database has data that a restore would destroy.
     pub(crate) fn is_in_use(&self) -> bool {
-        !matches!(
-            self.state,
-            DatabaseState::Empty | DatabaseState::Incomplete { repeatable: true, .. }
-        )
+        is_in_use(&self.state)
     }
 
     pub(crate) fn content(&self, request: Option<&Restore>, paths: &Paths) -> Content {

@@ -14,9 +14,9 @@ use onepod_backup::installation::restore_marker::RestoreMarker;
 use onepod_backup::installation::store;
 use onepod_backup::restore::install_files;
 use onepod_database::dump::ClientPrograms;
+use onepod_database::mysql;
 use onepod_database::objects;
 use onepod_database::state::DatabaseState;
-use onepod_database::{encoded_twice, mysql};
 use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
@@ -28,27 +28,37 @@ use tempfile::TempDir;
 
 use crate::database::{self, OpenDatabase};
 use crate::migrate::labels;
-use crate::ssh;
+use crate::{move_record, ssh};
 
 mod admission;
+mod assessment;
+mod bridges;
 mod comparison;
 mod configuration;
 mod dump;
 mod feed;
+mod finding;
 mod findings;
 mod kind;
 mod machine;
 mod mysqldump;
+mod plan;
 mod read_only;
 mod source;
 mod sqlite;
 mod tables;
+mod trial_template;
 
+pub use assessment::{Assessment, Inquiry, assess, has_cloud};
 use configuration::Changes;
+pub use finding::{Finding, Topic, Weight};
+pub use findings::old_machine::Sighting;
 use findings::{Phase, Survey};
-pub use read_only::{DryRun, compare, dry_run};
+pub use plan::{Hypervisor, Peer, Plan};
+pub use read_only::{DryRun, compare, compare_while_running, dry_run, dry_run_with};
 use source::Source;
 use tables::Tables;
+pub use trial_template::trial_template;
 
 /// Prints the archive of a machine with the vendor's packages.
 pub const ARCHIVE_SCRIPT: &str = include_str!("import/archive.sh");
@@ -66,12 +76,27 @@ pub struct Request<'a> {
     pub is_own: bool,
 }
 
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Whether text that is encoded twice gets its proper form. That of tables in latin1 always does.
+    pub repairs_text: bool,
+}
+
 #[derive(Debug)]
 pub struct Imported {
     /// What was imported, for people.
     pub summary: String,
     /// Changes of the configuration as values of the chart. Empty if the source has no configuration.
     pub values: String,
+}
+
+/// Who has asked for an import.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Caller {
+    Person,
+    /// It has shown the findings before the outage.
+    Move,
 }
 
 /// Imports into a front-end that does not run.
@@ -82,12 +107,64 @@ pub async fn run(
     board: &StatusBoard,
     tools: &Tools,
 ) -> Result<Imported, BackupError> {
+    run_with(request, &Options::default(), settings, paths, board, tools).await
+}
+
+pub async fn run_with(
+    request: &Request<'_>,
+    options: &Options,
+    settings: &Settings,
+    paths: &Paths,
+    board: &StatusBoard,
+    tools: &Tools,
+) -> Result<Imported, BackupError> {
+    let (imported, _) = import(request, options, Caller::Person, settings, paths, board, tools).await?;
+    Ok(imported)
+}
+
+/// Replaces whatever the database has, so the caller must know that this is of the same move.
+pub async fn run_for_move(
+    archive: &Path,
+    options: &Options,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<Plan, BackupError> {
+    let request = Request {
+        from: archive,
+        overwrite: Some(settings.database().name()),
+        is_own: false,
+    };
+    let (_, plan) = import(
+        &request,
+        options,
+        Caller::Move,
+        settings,
+        paths,
+        &StatusBoard::new(),
+        tools,
+    )
+    .await?;
+    Ok(plan)
+}
+
+async fn import(
+    request: &Request<'_>,
+    options: &Options,
+    caller: Caller,
+    settings: &Settings,
+    paths: &Paths,
+    board: &StatusBoard,
+    tools: &Tools,
+) -> Result<(Imported, Plan), BackupError> {
     let mut database = Box::pin(crate::open(settings, paths, board, tools)).await?;
     let stage = board.stage("import");
     let settings = database.settings.clone();
     let directory = temporary_directory(paths)?;
     let import = Import {
         request,
+        options,
+        caller,
         settings: &settings,
         paths,
         board,
@@ -105,6 +182,8 @@ pub async fn run(
 
 struct Import<'a> {
     request: &'a Request<'a>,
+    options: &'a Options,
+    caller: Caller,
     settings: &'a Settings,
     paths: &'a Paths,
     board: &'a StatusBoard,
@@ -115,7 +194,7 @@ struct Import<'a> {
 }
 
 impl Import<'_> {
-    async fn run(&self, database: &mut OpenDatabase) -> Result<Imported, BoxError> {
+    async fn run(&self, database: &mut OpenDatabase) -> Result<(Imported, Plan), BoxError> {
         let name = database::describe(self.settings, self.paths);
         let stored = store::load(self.settings, self.paths).await?;
         let is_in_use = database.is_in_use()
@@ -164,7 +243,7 @@ impl Import<'_> {
             Ok(()) => self.validate(database, &source, &one_key).await,
             Err(error) => Err(error),
         };
-        let (summary, changes) = match validated {
+        let (summary, changes, plan) = match validated {
             Ok(validated) => validated,
             Err(error) => {
                 if let Err(failed) = self.undo(&old, had_file).await {
@@ -180,7 +259,7 @@ impl Import<'_> {
         let placed = install_files::place(&files, self.paths)?;
         if let Some(aside) = placed.aside {
             self.stage.note(&format!(
-                "files that were on the volume are in {}",
+                "files that were on the volume are in {}. Delete that folder once the imported cloud works",
                 aside.display()
             ));
         }
@@ -190,13 +269,12 @@ impl Import<'_> {
         }
         replacement.finish(None, false).await?;
         // A drill must touch no host.
-        if !self.request.is_own {
+        if self.caller == Caller::Person && !self.request.is_own {
+            move_record::forget(self.paths)?;
             self.warn(&source, &changes).await;
         }
-        Ok(Imported {
-            summary,
-            values: changes.to_string(),
-        })
+        let values = changes.to_string();
+        Ok((Imported { summary, values }, plan))
     }
 
     async fn warn(&self, source: &Source, changes: &Changes) {
@@ -205,18 +283,20 @@ impl Import<'_> {
             source,
             tables: &Tables::of_front_end(self.settings, self.paths),
             home: &self.paths.data(),
+            old_address: None,
+            extra_folders: &[],
             settings: self.settings,
             paths: self.paths,
             tools: self.tools,
         };
         for finding in Box::pin(survey.findings(changes)).await {
-            tracing::warn!("import: {finding}");
+            tracing::warn!("import: {}", finding.text);
         }
     }
 
     /// The dump, the directory with the files to place, and the key of the database.
     async fn read_source(&self) -> Result<(Source, PathBuf, Secret), BoxError> {
-        let source = Source::open(self.request, self.directory, self.tools).await?;
+        let source = Source::open(self.request, self.options, self.directory, self.tools).await?;
         if source.machine.is_running {
             return fail(
                 "the archive was made while the old front-end ran, so it serves only for --dry-run: stop that front-end, and make the archive again",
@@ -247,13 +327,14 @@ impl Import<'_> {
         }
     }
 
-    /// Whether the next start can use the database with this key. Returns a summary, and the changes of the configuration.
+    /// Whether the next start can use the database with this key. Returns a summary, the changes of the configuration, and what
+    /// a move has to do.
     async fn validate(
         &self,
         database: &mut OpenDatabase,
         source: &Source,
         one_key: &Secret,
-    ) -> Result<(String, Changes), BoxError> {
+    ) -> Result<(String, Changes, Plan), BoxError> {
         database.refresh(self.paths, self.board, self.stage).await?;
         if let Database::MySql(server) = self.settings.database()
             && self.settings.converts_charset()
@@ -267,22 +348,17 @@ impl Import<'_> {
             database.refresh(self.paths, self.board, self.stage).await?;
         }
         admission::state(&database.state, self.settings, self.paths)?;
-        admission::key(one_key, &Tables::of_front_end(self.settings, self.paths)).await?;
-        if let Database::MySql(server) = self.settings.database()
-            && encoded_twice::is_in(server)
-                .await
-                .map_err(|error| error.with_server(server))?
-        {
-            tracing::warn!(
-                "import: the dump has text that is encoded twice, such as \"Ã¼\" for \"ü\": {}",
-                encoded_twice::HELP
-            );
+        let tables = Tables::of_front_end(self.settings, self.paths);
+        admission::key(one_key, &tables).await?;
+        if !self.request.is_own {
+            bridges::remove_old_machine(&source.machine, &tables).await?;
         }
         let objects = objects::count(self.settings, self.paths).await?;
         let is_older = matches!(database.state, DatabaseState::Older { .. });
         Ok((
             admission::summary(&database.state, &objects),
             configuration::changes(source, !is_older, self.settings, self.paths)?,
+            plan::read(&source.machine, &tables).await?,
         ))
     }
 }

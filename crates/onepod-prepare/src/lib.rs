@@ -32,6 +32,7 @@ pub mod inspection;
 pub mod layout;
 mod marker;
 mod migrate;
+pub mod move_record;
 mod oned;
 mod progress;
 mod recovery;
@@ -86,6 +87,7 @@ pub async fn prepare(
     let start = Start::new(settings, paths, board, tools);
     // The futures of the phases are large. Each is boxed, so that its memory is freed when the phase ends.
     let volume = Box::pin(start.prepare_volume()).await?;
+    move_record::admit_start(paths).map_err(|error| PrepareError::Restore(error.into()))?;
     let (mut content, stage) = Box::pin(start.decide_content(volume)).await?;
     let with_lease = async {
         let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;

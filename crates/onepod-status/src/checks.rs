@@ -11,6 +11,10 @@ use crate::{ObjectKind, StatusBoard};
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent findings, and fields of the JSON"
+)]
 pub struct ChecksView {
     /// Whether the repository has confirmed the last backup in the field `backup`.
     pub backup_repository: crate::view::RepositoryState,
@@ -21,6 +25,8 @@ pub struct ChecksView {
     pub is_backup_password_wrong: bool,
     /// Whether it has the form of oned's generator, and comes from no setting.
     pub is_serveradmin_secret_weak: bool,
+    /// Whether users' names, or most text beyond ASCII, are stored as `Ã¼` for `ü`.
+    pub is_text_encoded_twice: bool,
     /// The notes of the start that a successful restore has left.
     pub restore_remarks: BTreeSet<String>,
     /// The last new revision that could not start, in this pod or in another one.

@@ -11,9 +11,9 @@ use onepod_settings::schema::schema;
 
 use crate::commands::{
     CommandResult, EXIT_USAGE, advice, backup, check, cloud, discover, drill, dump, guard_image, host,
-    import, inspect_image, layout, logs, preflight, print_error, print_verbatim, probe, proxy, quiesce,
-    recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh, ssh_key, status, upload,
-    verify, zone,
+    import, inspect_image, layout, logs, move_in, preflight, print_error, print_verbatim, probe, proxy,
+    quiesce, recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh, ssh_key, status,
+    upload, verify, zone,
 };
 
 mod unread_input;
@@ -235,12 +235,14 @@ Exit codes:
 Examples:
   onepod dump /var/lib/one/backups/opennebula.sql")]
     Dump(dump::Args),
+    /// Move a cloud in from a machine with OpenNebula's packages
+    Move(move_in::Args),
     /// Import an OpenNebula that ran without this image (for maintenance)
     #[command(after_help = "\
 The source has a dump of the database, made by `onedb backup`, mysqldump or sqlite, also with gzip. An archive or directory can have
 the files of the old front-end too: var/lib/one/.one, var/lib/one/.ssh, var/lib/one/remotes and etc/one. If this image cannot use
 them, nothing is changed. The changes of the old configuration are printed as values of the chart, and what is left to settle goes to
-standard error. The procedure is in docs/migrate-from-packages.md.
+standard error. `onepod move` does all of a move, with the hosts and the datastores.
 
 Exit codes:
    0  imported; --dry-run: the source is usable, whatever is left to settle; --compare: nothing has changed
@@ -529,6 +531,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Drill(args) => block_on(drill::run(&args, &paths)),
         Command::Verify(args) => block_on(verify::run(args)),
         Command::Dump(args) => block_on(dump::run(&args, &paths)),
+        Command::Move(args) => block_on(move_in::run(&args, &paths)),
         Command::Import(args) => block_on(import::run(&args, &paths)),
         Command::Host { command } => block_on(host::run(command, &paths)),
         Command::Cloud { command } => block_on(cloud::run(command, &paths)),

@@ -26,6 +26,7 @@ pub(crate) mod import;
 pub(crate) mod inspect_image;
 pub(crate) mod layout;
 pub(crate) mod logs;
+pub(crate) mod move_in;
 pub(crate) mod preflight;
 pub(crate) mod probe;
 mod progress;

@@ -13,7 +13,7 @@ const OPTIONS: [&str; 6] = [
     "--pod",
 ];
 /// These run nothing of the user's choice in the pod.
-const OWN_COMMANDS: [&str; 3] = ["ui", "report", "--help"];
+const OWN_COMMANDS: [&str; 4] = ["ui", "report", "move", "--help"];
 
 /// Rewrites each call of the plugin as the `kubectl exec` that it leads to, so that one check covers both forms. Pages put the plugin's
 /// options before the command.

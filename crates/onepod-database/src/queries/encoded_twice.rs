@@ -1,10 +1,39 @@
 //! Looks for text that the server has encoded twice.
 
-use onepod_settings::MySql;
+use std::time::Duration;
+
+use onepod_settings::{Database, MySql, Settings};
+use onepod_status::StatusBoard;
 
 use crate::connection::mysql::{self, MySqlError};
 pub use crate::connection::wire::encoded_twice::HELP;
-use crate::connection::wire::encoded_twice::{pools_query, verdict_query};
+use crate::connection::wire::encoded_twice::{pools_query, users_query, verdict_query};
+
+const WATCH_INTERVAL: Duration = Duration::from_mins(5);
+
+/// Has the status name such text while it lasts. A running front-end writes none, so the watch ends when there is none.
+pub async fn watch(settings: impl Fn() -> Settings, board: &StatusBoard) {
+    while let Database::MySql(server) = settings().database() {
+        match is_noticeable(server).await {
+            Ok(is_found) => {
+                board.update_checks(|checks| checks.is_text_encoded_twice = is_found);
+                if !is_found {
+                    return;
+                }
+            }
+            Err(error) => tracing::debug!(
+                "database: cannot look for text that is encoded twice: {}",
+                error.describe(server)
+            ),
+        }
+        tokio::time::sleep(WATCH_INTERVAL).await;
+    }
+}
+
+async fn is_noticeable(server: &MySql) -> Result<bool, MySqlError> {
+    let users = async |connection: &mut _| mysql::column(connection, &users_query(server, "latin1")).await;
+    Ok(mysql::with_connection(server, users).await? == ["1"] || is_in(server).await?)
+}
 
 /// Whether the database has such text from sessions in `latin1`. It reads all objects.
 pub async fn is_in(server: &MySql) -> Result<bool, MySqlError> {

@@ -46,11 +46,13 @@ dump() {
   fi
 }
 
-# Prints the id, the used KiB, and the type and source of the file system.
+# Prints the id, the used KiB, the type and source of the file system, and the folder's path in it.
 list_datastores() {
   location=$(sed -nE 's/^\s*DATASTORE_LOCATION\s*=\s*"?([^"#[:space:]]+).*/\1/p' /etc/one/oned.conf | head -n 1)
   for folder in "${location:-/var/lib/one/datastores}"/[0-9]*/; do
-    [ ! -d "$folder" ] || echo "$(basename "$folder") $(du -sk "$folder" | cut -f 1) $(df --output=fstype,source "$folder" | tail -n 1)"
+    [ -d "$folder" ] || continue
+    inside=$(realpath --relative-to="$(df --output=target "$folder" | tail -n 1)" "$folder")
+    echo "$(basename "$folder") $(du -sk "$folder" | cut -f 1) $(df --output=fstype,source "$folder" | tail -n 1) $inside"
   done
 }
 

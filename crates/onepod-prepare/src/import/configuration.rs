@@ -3,7 +3,7 @@
 //! The files are compared with those of the same release: of this image, or of the packages that the archive has as `defaults`.
 //! Otherwise defaults that have changed since would look like the user's values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +20,7 @@ use super::source::Source;
 
 mod keys;
 mod lists;
+mod missing;
 mod values;
 mod whole_files;
 
@@ -47,6 +48,8 @@ pub(super) struct Changes {
     remarks: Vec<String>,
     /// The changes that are lost unless the operator acts.
     pub(super) unsettled: Vec<String>,
+    /// Those of them without which the cloud may not work for its users.
+    pub(super) essential: BTreeSet<String>,
 }
 
 struct Comparison<'a> {
@@ -82,6 +85,7 @@ pub(super) fn changes(
             .filter(|path| path.starts_with("/etc/one"));
         return Ok(Changes {
             unsettled: vec![NOT_COMPARED.to_owned()],
+            essential: [NOT_COMPARED.to_owned()].into(),
             remarks: changed
                 .map(|path| format!("{} was changed.", path.display()))
                 .collect(),

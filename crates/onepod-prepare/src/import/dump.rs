@@ -16,7 +16,7 @@ use onepod_settings::{Database, MySql, Settings};
 use super::feed::feed;
 use super::kind::{FileKind, open};
 use super::mysqldump::{self, Selection};
-use super::sqlite;
+use super::{Options, sqlite};
 
 const SQLITE_TIMEOUT: Duration = Duration::from_hours(6);
 
@@ -30,15 +30,16 @@ pub(super) struct Dump {
 
 impl Dump {
     /// Refuses a dump of mysqldump that cannot be used, and logs what will be left out.
-    pub(super) async fn inspect(path: PathBuf, kind: FileKind) -> Result<Self, BoxError> {
+    pub(super) async fn inspect(path: PathBuf, kind: FileKind, options: &Options) -> Result<Self, BoxError> {
         let mut selection = None;
         if kind == FileKind::MySql {
             let input = open(&path).map_err(failed("read", &path))?;
             // The lease must be renewed meanwhile.
-            let found = tokio::task::spawn_blocking(|| mysqldump::survey(input)).await??;
+            let mut found = tokio::task::spawn_blocking(|| mysqldump::survey(input)).await??;
             for warning in &found.warnings {
                 tracing::warn!("import: {warning}");
             }
+            found.repairs_text = options.repairs_text;
             selection = Some(found);
         }
         Ok(Self {
@@ -46,6 +47,10 @@ impl Dump {
             kind,
             selection,
         })
+    }
+
+    pub(super) fn is_of_server(&self) -> bool {
+        self.selection.is_some()
     }
 
     /// Fails if the database of this front-end cannot take it.
@@ -88,7 +93,7 @@ impl Dump {
     ) -> Result<(), BoxError> {
         if let Some(selection) = &self.selection {
             let server = server(settings)?;
-            let input = open(&self.path).map_err(failed("read", &self.path))?;
+            let input = || open(&self.path).map_err(failed("read", &self.path));
             let programs = ClientPrograms::new(server, paths, tools)?;
             return mysqldump::load(input, selection, server, &programs).await;
         }

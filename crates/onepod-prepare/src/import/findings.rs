@@ -1,4 +1,5 @@
-//! What an operator must settle for a move. Each finding has its value or command, and none of them refuses an import.
+//! What an operator must settle for a move. Each finding has its value or command, and none of them refuses an
+//! `onepod import`.
 
 use std::path::{Path, PathBuf};
 
@@ -10,18 +11,24 @@ use onepod_settings::extra_files::Place;
 use super::configuration::Changes;
 use super::source::Source;
 use super::tables::Tables;
+use super::{Finding, Topic};
 
 mod activity;
 mod addresses;
-mod datastores;
+pub(super) mod datastores;
 mod driver_settings;
 mod dropped;
 mod files;
-mod hosts;
+pub(super) mod hosts;
+pub(super) mod old_machine;
+mod own_volumes;
+mod text;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
     DryRun,
+    /// A dry run for `onepod move`, which settles some findings itself, and shows values apart from the texts.
+    Check,
     /// The cloud is down, and its files should be here.
     Imported,
 }
@@ -32,32 +39,78 @@ pub(super) struct Survey<'a> {
     pub(super) tables: &'a Tables,
     /// Has the imported keys, and the remotes that are the operator's own.
     pub(super) home: &'a Path,
+    /// Where the pod can log in to the old machine, if that is known.
+    pub(super) old_address: Option<&'a str>,
+    /// What the operator wants copied besides the datastores that need it.
+    pub(super) extra_folders: &'a [PathBuf],
     pub(super) settings: &'a Settings,
     pub(super) paths: &'a Paths,
     pub(super) tools: &'a Tools,
 }
 
 impl Survey<'_> {
-    pub(super) async fn findings(&self, changes: &Changes) -> Vec<String> {
+    pub(super) async fn findings(&self, changes: &Changes) -> Vec<Finding> {
         let parts = [
-            ("The hosts", hosts::findings(self).await),
-            ("Hooks and operations", activity::findings(self).await),
-            ("The datastores", datastores::findings(self).await),
+            ("The hosts", Topic::Hosts, hosts::findings(self).await),
+            (
+                "Hooks and operations",
+                Topic::Hooks,
+                activity::findings(self).await,
+            ),
+            (
+                "The datastores",
+                Topic::Datastores,
+                datastores::findings(self).await,
+            ),
             (
                 "The files that the cloud uses",
+                Topic::Files,
                 files::findings(self, changes).await,
             ),
-            ("The drivers' settings", driver_settings::findings(self)),
-            ("The old machine's addresses", addresses::findings(self).await),
+            (
+                "The drivers' settings",
+                Topic::Drivers,
+                driver_settings::findings(self),
+            ),
+            (
+                "Your drivers and hooks",
+                Topic::Drivers,
+                own_volumes::findings(self),
+            ),
+            (
+                "The old machine's addresses",
+                Topic::Settings,
+                addresses::findings(self).await,
+            ),
             (
                 "The features that this release lacks",
+                Topic::Drivers,
                 dropped::findings(self).await,
             ),
+            ("The encoding of names", Topic::Text, text::findings(self).await),
         ];
-        let found = parts.into_iter().flat_map(|(subject, found)| {
-            found.unwrap_or_else(|error| vec![format!("{subject} could not be checked: {error}.")])
+        let found = parts.into_iter().flat_map(|(subject, topic, found)| {
+            found.unwrap_or_else(|error| {
+                vec![Finding::blocking(
+                    topic,
+                    format!("{subject} could not be checked: {error}."),
+                )]
+            })
         });
-        found.chain(changes.unsettled.iter().cloned()).collect()
+        let left_out = changes.unsettled.iter().map(|text| {
+            if changes.essential.contains(text) {
+                Finding::blocking(Topic::Settings, text)
+            } else {
+                Finding::later(text)
+            }
+        });
+        found.chain(left_out).collect()
+    }
+
+    /// Whether the value `files` has this path below the remotes.
+    fn is_given_remote(&self, path: &str) -> bool {
+        let mut given = self.settings.extra_files().iter();
+        given.any(|file| file.place == Place::Remote(path.into()))
     }
 
     fn in_pod(&self, path: &Path) -> PathBuf {

@@ -27,6 +27,13 @@ pub(super) struct Machine {
     pub(super) datastore_location: Option<PathBuf>,
     /// By the ids of the datastores. `None` if they are not listed.
     pub(super) folders: Option<BTreeMap<i32, Folder>>,
+    pub(super) raft: Option<RaftServer>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct RaftServer {
+    pub(super) zone: i32,
+    pub(super) server: i32,
 }
 
 #[derive(Debug)]
@@ -34,6 +41,24 @@ pub(super) struct Folder {
     pub(super) bytes: u64,
     pub(super) file_system: String,
     pub(super) source: String,
+    /// The path of the folder below the root of its file system, which archives of earlier images lack.
+    below_mount: Option<String>,
+}
+
+impl Folder {
+    /// The server and the path with which NFS gives this folder.
+    pub(super) fn nfs_export(&self) -> Option<(&str, String)> {
+        let (server, export) = self
+            .source
+            .split_once(":/")
+            .filter(|_| self.file_system.starts_with("nfs"))?;
+        let path: PathBuf = Path::new("/")
+            .join(export)
+            .join(self.below_mount.as_ref()?)
+            .components()
+            .collect();
+        Some((server.trim_matches(['[', ']']), path.display().to_string()))
+    }
 }
 
 impl Machine {
@@ -48,6 +73,7 @@ impl Machine {
                 .collect(),
             hosts: hosts(&read("hosts.txt")?),
             datastore_location: None,
+            raft: None,
             folders: read_text(&root.join("datastores.txt"))?
                 .map(|text| text.lines().filter_map(folder).collect()),
         };
@@ -80,6 +106,14 @@ impl Machine {
         }
         let oned = read_text(&directory.join("oned.conf"))?.unwrap_or_default();
         self.datastore_location = local_files::location_in(oned.as_bytes()).ok();
+        let oned = Document::parse(oned).ok();
+        let number = |key: keys::Key| key.read(oned.as_ref()?)?.parse::<i32>().ok();
+        self.raft = number(keys::SERVER_ID)
+            .filter(|id| *id >= 0)
+            .map(|server| RaftServer {
+                zone: number(keys::FEDERATION_ZONE).unwrap_or(0),
+                server,
+            });
         Ok(())
     }
 
@@ -155,8 +189,27 @@ fn folder(line: &str) -> Option<(i32, Folder)> {
             bytes,
             file_system: words.next()?.to_owned(),
             source: words.next()?.to_owned(),
+            below_mount: words.next().map(str::to_owned),
         },
     ))
+}
+
+#[test]
+fn an_export_includes_the_folder_below_its_mount() {
+    let export = |line| {
+        folder(line)
+            .unwrap()
+            .1
+            .nfs_export()
+            .map(|(server, path)| format!("{server} {path}"))
+    };
+    assert_eq!(export("1 4 nfs4 nas:/one 1").as_deref(), Some("nas /one/1"));
+    assert_eq!(
+        export("1 4 nfs [2001:db8::1]:/ .").as_deref(),
+        Some("2001:db8::1 /")
+    );
+    assert_eq!(export("1 4 nfs4 nas:/one"), None);
+    assert_eq!(export("1 4 ceph mon:/one ."), None);
 }
 
 #[test]

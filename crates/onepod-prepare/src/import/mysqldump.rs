@@ -2,19 +2,21 @@
 //!
 //! Such a dump is a script for the server that it came from: it selects and drops databases, and changes replication and accounts. So it is
 //! never executed as it is. [`survey`] reads it once, and [`load`] writes new statements for the tables of OpenNebula's database,
-//! without the name of any database. Values are copied byte for byte.
+//! without the name of any database. Values are copied byte for byte, except those that [`latin1`] corrects.
 
 use std::io::{self, BufRead, Write};
 
 use onepod_database::dump::ClientPrograms;
 use onepod_database::tables::is_onepods;
 use onepod_os::error::BoxError;
+use onepod_os::files::FileError;
 use onepod_settings::MySql;
 
 use super::feed::{CopyError, feed};
 
 mod collation;
 mod extract;
+pub(super) mod latin1;
 mod reader;
 mod script;
 mod statement;
@@ -35,26 +37,41 @@ const SESSION: &str = "SET sql_mode = 'ANSI_QUOTES,NO_AUTO_VALUE_ON_ZERO,STRICT_
 /// Bytes of statements in a transaction: one for each row is slow, and Galera limits their size.
 const TRANSACTION_SIZE: usize = 1 << 20;
 
-/// Replaces the tables of the server's database.
+/// How the client begins the server's error about two rows with the same key.
+const DUPLICATE_KEY: &str = "ERROR 1062 ";
+
+/// Replaces the tables of the server's database. `open` gives the dump from its beginning.
 pub(super) async fn load(
-    input: impl BufRead + Send + 'static,
+    open: impl Fn() -> Result<Box<dyn BufRead + Send>, FileError>,
     selection: &Selection,
     server: &MySql,
     programs: &ClientPrograms<'_>,
 ) -> Result<(), BoxError> {
+    let load_with = async |replacements: Replacements| {
+        let (input, selection) = (open()?, selection.clone());
+        feed(
+            move |output| copy(input, &selection, &replacements, output),
+            async |dump| Ok(programs.load(dump).await?),
+        )
+        .await
+    };
     let replacements = Replacements::find(&selection.collations, server).await?;
-    let database = selection.database.clone();
-    feed(
-        move |output| copy(input, &database, &replacements, output),
-        async |dump| Ok(programs.load(dump).await?),
-    )
-    .await
+    match load_with(replacements.clone()).await {
+        // No collation of utf8mb4 ignores the case of ASCII letters alone, as those of latin1 do with UTF-8.
+        Err(error) if !selection.latin1_tables.is_empty() && error.to_string().contains(DUPLICATE_KEY) => {
+            tracing::warn!(
+                "import: two names differ only beyond ASCII, as in Ü and ü, so names become case-sensitive"
+            );
+            load_with(replacements.with_binary_for_latin1()).await
+        }
+        loaded => loaded,
+    }
 }
 
 /// Each statement keeps the number of its line, which the server's errors name.
 fn copy(
     input: impl BufRead,
-    database: &str,
+    selection: &Selection,
     replacements: &Replacements,
     output: &mut dyn Write,
 ) -> Result<(), CopyError> {
@@ -67,13 +84,16 @@ fn copy(
             Statement::Table(table, change) => (table, change),
             _ => return Ok(()),
         };
-        if table.database.as_deref().unwrap_or(entry.database) != database || is_onepods(&table.name) {
+        if table.database.as_deref().unwrap_or(entry.database) != selection.database
+            || is_onepods(&table.name)
+        {
             return Ok(());
         }
         while output.line < entry.text.line {
             writeln!(output)?;
         }
-        let table = quoted(&table.name);
+        let name = &table.name;
+        let table = quoted(name);
         match change {
             Change::Create(definition) => {
                 write!(output, "CREATE TABLE {table}")?;
@@ -82,7 +102,7 @@ fn copy(
             // IGNORE and REPLACE would hide that two names are the same for this server.
             Change::Insert(rows) => {
                 write!(output, "INSERT INTO {table}")?;
-                output.write_all(rows)?;
+                output.write_all(&latin1::correct(rows, name, selection))?;
             }
             Change::Alter(keys) => {
                 write!(output, "ALTER TABLE {table}")?;

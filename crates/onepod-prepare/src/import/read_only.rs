@@ -13,7 +13,7 @@ use onepod_status::StatusBoard;
 use super::findings::{Phase, Survey};
 use super::source::Source;
 use super::tables::Tables;
-use super::{Request, admission, comparison, configuration, temporary_directory};
+use super::{Options, Request, admission, comparison, configuration, temporary_directory};
 use crate::{database, render};
 
 #[derive(Debug)]
@@ -34,8 +34,18 @@ pub async fn dry_run(
     paths: &Paths,
     tools: &Tools,
 ) -> Result<DryRun, BoxError> {
+    dry_run_with(from, &Options::default(), settings, paths, tools).await
+}
+
+pub async fn dry_run_with(
+    from: &Path,
+    options: &Options,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<DryRun, BoxError> {
     let directory = temporary_directory(paths)?;
-    let source = open(from, directory.path(), tools).await?;
+    let source = open(from, options, directory.path(), tools).await?;
     source.dump.check_backend(settings)?;
     let home = source
         .copy_files(
@@ -59,13 +69,16 @@ pub async fn dry_run(
         source: &source,
         tables: &tables,
         home: &home,
+        old_address: None,
+        extra_folders: &[],
         settings,
         paths,
         tools,
     };
+    let findings = Box::pin(survey.findings(&changes)).await;
     Ok(DryRun {
         summary: admission::summary(&state, &objects::count(&tables.settings, &tables.paths).await?),
-        findings: Box::pin(survey.findings(&changes)).await,
+        findings: findings.into_iter().map(|finding| finding.text).collect(),
         values: changes.to_string(),
     })
 }
@@ -81,19 +94,20 @@ pub async fn compare(
     let database = Box::pin(crate::open(settings, paths, &StatusBoard::new(), tools)).await?;
     // Opening resets /etc/one, which the vendor's tools need for maintenance.
     render::render(&database.settings, paths)?;
-    let differences = Box::pin(differences(from, &database.settings, paths, tools)).await;
+    let differences = Box::pin(compare_while_running(from, &database.settings, paths, tools)).await;
     database.guard.release().await;
     differences
 }
 
-async fn differences(
+/// The same without the lease, so that the result can be outdated at once.
+pub async fn compare_while_running(
     from: &Path,
     settings: &Settings,
     paths: &Paths,
     tools: &Tools,
 ) -> Result<Vec<String>, BoxError> {
     let directory = temporary_directory(paths)?;
-    let source = open(from, directory.path(), tools).await?;
+    let source = open(from, &Options::default(), directory.path(), tools).await?;
     if database::current_state(settings, paths).await? == DatabaseState::Empty {
         tracing::warn!("import: the database of this front-end is empty, so nothing was imported here");
         return Ok(Vec::new());
@@ -102,13 +116,19 @@ async fn differences(
     comparison::differences(&old, &Tables::of_front_end(settings, paths)).await
 }
 
-async fn open(from: &Path, directory: &Path, tools: &Tools) -> Result<Source, BoxError> {
+pub(super) async fn open(
+    from: &Path,
+    options: &Options,
+    directory: &Path,
+    tools: &Tools,
+) -> Result<Source, BoxError> {
     Source::open(
         &Request {
             from,
             overwrite: None,
             is_own: false,
         },
+        options,
         directory,
         tools,
     )

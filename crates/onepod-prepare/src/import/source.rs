@@ -12,10 +12,10 @@ use onepod_os::files::{self, FileError, copy, failed};
 use onepod_os::format;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
 
-use super::Request;
 use super::dump::Dump;
 use super::kind::{FileKind, Head};
 use super::machine::Machine;
+use super::{Options, Request};
 use crate::migrate::labels;
 
 /// What is imported from oneadmin's home. Datastores are too large for an archive.
@@ -64,6 +64,7 @@ impl Source {
     /// `directory` is for temporary files.
     pub(super) async fn open(
         request: &Request<'_>,
+        options: &Options,
         directory: &Path,
         tools: &Tools,
     ) -> Result<Self, BoxError> {
@@ -84,7 +85,7 @@ impl Source {
                 Some(kind) => {
                     return Ok(Self {
                         description,
-                        dump: Dump::inspect(path, kind).await?,
+                        dump: Dump::inspect(path, kind, options).await?,
                         home: None,
                         configuration: None,
                         defaults: None,
@@ -116,7 +117,7 @@ impl Source {
         let (dump, kind) = find_dump(&root, directories, &description)?;
         let configuration = first(&CONFIGURATIONS, "oned.conf");
         Ok(Self {
-            dump: Dump::inspect(dump, kind).await?,
+            dump: Dump::inspect(dump, kind, options).await?,
             description,
             machine: Machine::read(&root, configuration.as_deref())?,
             configuration,

@@ -63,6 +63,20 @@ impl Tables {
         pool: &str,
         mut visit: impl FnMut(i32, &Element),
     ) -> Result<(), BoxError> {
+        let parse = |id, body: &str| match Element::parse(body) {
+            Ok(object) => visit(id, &object),
+            Err(error) => {
+                tracing::warn!("import: the row {id} of {pool} cannot be read, and is not checked: {error}");
+            }
+        };
+        self.each_body(pool, parse).await
+    }
+
+    pub(super) async fn each_body(
+        &self,
+        pool: &str,
+        mut visit: impl FnMut(i32, &str),
+    ) -> Result<(), BoxError> {
         let condition = if pool == "vm_pool" { LIVE_VMS } else { "TRUE" };
         let mut last = -1;
         loop {
@@ -74,12 +88,7 @@ impl Tables {
                 )
                 .await?;
             for (id, body) in &page {
-                match Element::parse(body) {
-                    Ok(object) => visit(*id, &object),
-                    Err(error) => tracing::warn!(
-                        "import: the row {id} of {pool} cannot be read, and is not checked: {error}"
-                    ),
-                }
+                visit(*id, body);
                 last = *id;
             }
             if page.len() < PAGE_ROWS {

@@ -62,5 +62,5 @@ fn takes_input(word: &str) -> bool {
         .strip_prefix("--file=")
         .or_else(|| word.strip_prefix("-f"))
         .unwrap_or(word);
-    ["import", "upload", "-", "/dev/stdin"].contains(&value)
+    ["import", "move", "upload", "-", "/dev/stdin"].contains(&value)
 }

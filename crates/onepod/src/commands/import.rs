@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use onepod_os::paths::Paths;
-use onepod_prepare::import::{self, Request};
+use onepod_prepare::import::{self, Options, Request};
 use onepod_status::StatusBoard;
 
 use super::terminal::sanitize;
@@ -16,6 +16,7 @@ use super::{CommandResult, advice, print, print_verbatim};
 
 /// Arguments of `onepod import`.
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "flags of a command line")]
 pub(crate) struct Args {
     /// Archive (tar), directory or dump; - is standard input
     #[arg(required_unless_present = "archive_script")]
@@ -26,6 +27,9 @@ pub(crate) struct Args {
     /// Change nothing, and end with what must be settled before the move
     #[arg(long)]
     dry_run: bool,
+    /// Correct text that is encoded twice, in the imported copy
+    #[arg(long, conflicts_with_all = ["compare", "archive_script"])]
+    repair_text: bool,
     /// Change nothing, and fail if a guest or an image is no longer as in the source
     #[arg(long, conflicts_with_all = ["dry_run", "overwrite"])]
     compare: bool,
@@ -44,8 +48,10 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     }
     // Standard output is for the values.
     let command = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+    let mut options = Options::default();
+    options.repairs_text = args.repair_text;
     if args.dry_run {
-        return dry_run(source, command, paths).await;
+        return dry_run(source, &options, command, paths).await;
     }
     if args.compare {
         return compare(source, command, paths).await;
@@ -56,15 +62,29 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         is_own: false,
     };
     let board = StatusBoard::new();
-    let import = import::run(&request, &command.settings, paths, &board, &command.tools);
+    let import = import::run_with(
+        &request,
+        &options,
+        &command.settings,
+        paths,
+        &board,
+        &command.tools,
+    );
     let imported = Box::pin(import).await?;
     tracing::info!("import: {}", imported.summary);
     print_verbatim(&imported.values);
     Ok(ExitCode::SUCCESS)
 }
 
-async fn dry_run(source: &Path, command: CommandTools, paths: &Paths) -> CommandResult {
-    let found = Box::pin(import::dry_run(source, &command.settings, paths, &command.tools)).await?;
+async fn dry_run(source: &Path, options: &Options, command: CommandTools, paths: &Paths) -> CommandResult {
+    let found = Box::pin(import::dry_run_with(
+        source,
+        options,
+        &command.settings,
+        paths,
+        &command.tools,
+    ))
+    .await?;
     // The log must end before the report begins.
     drop(command);
     print_verbatim(&found.values);

@@ -47,6 +47,13 @@ pub(crate) async fn run(Args { user }: Args, paths: &Paths) -> CommandResult {
         let origin = settings.origin("SERVERADMIN_SECRET");
         return Err(format!("the secret comes from {origin}: change it there, with the chart in the Secret's serveradmin-secret").into());
     }
+    replace_secret(paths, |line| print(&format!("{line}\n"))).await?;
+    print(&format!("{user} has a new secret\n"));
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The secret must be one that only the volume has.
+pub(super) async fn replace_secret(paths: &Paths, show_progress: impl Fn(&str)) -> Result<(), Failure> {
     let fireedge = restart::find(&paths.control(), FIREEDGE)
         .await
         .ok()
@@ -58,17 +65,15 @@ pub(crate) async fn run(Args { user }: Args, paths: &Paths) -> CommandResult {
     files::remove(&request)?;
     outcome?;
     if is_open {
-        return Err(format!("{user} has kept its secret: `onepod status` says why").into());
+        return Err("serveradmin has kept its secret: `onepod status` says why".into());
     }
     if let Some(pid) = fireedge {
-        print("Waiting for the restart of Sunstone\n");
+        show_progress("Waiting for the restart of Sunstone");
         let restarted = time::timeout(TIMEOUT, wait_for_successor(pid, paths)).await;
-        restarted.map_err(|_| {
-            format!("{user} has a new secret, but Sunstone is not ready: see `onepod status`")
-        })??;
+        restarted
+            .map_err(|_| "serveradmin has a new secret, but Sunstone is not ready: see `onepod status`")??;
     }
-    print(&format!("{user} has a new secret\n"));
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 async fn wait_for_successor(pid: u32, paths: &Paths) -> Result<(), Failure> {

@@ -8,7 +8,7 @@ use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, showback, uploads};
 use onepod_database::proxy::Traffic;
-use onepod_database::{counters, growth};
+use onepod_database::{counters, encoded_twice, growth};
 use onepod_os::error::BoxError;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
@@ -44,6 +44,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(check_results);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
+    tasks.background(watch_encoding);
     tasks.background(onepod_federation::watch::compare);
     tasks.background(onepod_federation::watch::follow_logins);
     tasks.background(onepod_federation::watch::bridge_grpc);
@@ -245,6 +246,12 @@ async fn purge(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
 async fn report_missing_drivers(cx: Arc<Context>) {
     if !cx.settings.hypervisor_drivers().is_empty() && cx.is_ready().await {
         onepod_hosts::drivers::report_missing(&cx.oned, &cx.paths, &cx.board).await;
+    }
+}
+
+async fn watch_encoding(cx: Arc<Context>) {
+    if cx.is_ready().await {
+        encoded_twice::watch(|| cx.credentials.current_settings(), &cx.board).await;
     }
 }
 

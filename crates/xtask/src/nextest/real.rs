@@ -29,9 +29,9 @@ pub(crate) enum Part {
     Ownership,
     /// The seeded series of tenants' work and restores
     Series,
-    /// The scenario of an old cloud that moves in
+    /// The scenarios of old clouds that move in
     Move,
-    /// The same with going back and a second attempt
+    /// The same with kills, going back and a second attempt
     Undo,
     /// The scenario in examples/production.yaml
     Production,

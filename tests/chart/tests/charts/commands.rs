@@ -20,7 +20,7 @@ const CLUSTER_RESOURCES: &str = "node nodes namespace volumeattachment volumeatt
 const KEYWORDS: &str = "until while do done";
 /// Programs that these tests do not check further.
 const OTHERS: &str = "sleep cargo cat chmod chown cosign cut dpkg cluster/cluster CLUSTER_BIN cp crane curl docker echo export gh git go gpg \
-    grep head jq make mkdir onedb onepod openssl promtool psql sed ssh ssh-keygen ssh-keyscan sha256sum systemctl tail tar tee test trivy true xargs";
+    grep head jq make mkdir onedb onepod openssl promtool psql rm sed ssh ssh-keygen ssh-keyscan sha256sum systemctl tail tar tee test trivy true xargs";
 
 fn is_in(list: &str, word: &str) -> bool {
     list.split_whitespace().any(|known| known == word)

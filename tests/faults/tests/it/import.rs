@@ -13,6 +13,7 @@ use crate::repository::kill_half_way;
 use crate::volume;
 
 mod dry_run;
+mod moves;
 
 /// What the chart runs in maintenance mode.
 const MAINTENANCE: [&str; 3] = [
@@ -139,7 +140,7 @@ fn unusable_import_changes_nothing(bed: &mut TestBed) -> Result<()> {
     expect_refused(&cut_dump, &["cut short", "Nothing was changed"])?;
     expect_refused(&newer_schema, &["schema 99.0.0", "Nothing was changed"])?;
     expect_refused(&foreign_dump, &["not of OpenNebula", "wp_posts"])?;
-    expect_refused(&latin_dump, &["latin1", "Nothing was changed"])?;
+    expect_refused(&cyrillic_dump, &["cp1251", "Nothing was changed"])?;
     expect_refused(&no_dump, &["no dump", "onedb backup"])?;
     expect_refused(&outside_link, &["/etc/shadow", "put the file itself"])?;
     let key = "var/lib/one/.one/one_key";
@@ -189,16 +190,16 @@ fn foreign_dump(root: &Path) -> Result<()> {
     change_dump(root, |_| dump.to_owned())
 }
 
-fn latin_dump(root: &Path) -> Result<()> {
+fn cyrillic_dump(root: &Path) -> Result<()> {
     change_dump(root, |text| {
-        let mut latin = String::new();
+        let mut changed = String::new();
         for line in text.lines() {
             match line.split_once("CHARSET=") {
-                Some((start, _)) => latin.extend([start, "CHARSET=latin1;\n"]),
-                None => latin.extend([line, "\n"]),
+                Some((start, _)) => changed.extend([start, "CHARSET=cp1251;\n"]),
+                None => changed.extend([line, "\n"]),
             }
         }
-        latin
+        changed
     })
 }
 

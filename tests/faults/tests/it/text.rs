@@ -33,6 +33,12 @@ fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
     bed.query("UPDATE opennebula.vm_pool SET body = CONVERT(CAST(body AS BINARY) USING latin1)")?;
     let mut front_end = bed.start_again()?;
     front_end.wait_output("encoded twice")?;
+    until("the finding in the status", Duration::from_secs(30), || {
+        expect(
+            &front_end.run(&["onepod", "status"])?,
+            &["has text that is encoded twice, so names"],
+        )
+    })?;
     write(bed)?;
     expect_text(bed, twice, 2)?;
     front_end.stop()?;

@@ -71,10 +71,14 @@ pub(super) fn compare(comparison: &Comparison<'_>, changes: &mut Changes) -> Res
         };
         let verb = if default.is_some() { "changed" } else { "added" };
         let address = address.map(|address| format!(" It names the old machine, {address}."));
-        changes.unsettled.push(format!(
+        let remark = format!(
             "/etc/one/{path} was {verb}, {advice}.{}",
             address.unwrap_or_default()
-        ));
+        );
+        if is_login {
+            changes.essential.insert(remark.clone());
+        }
+        changes.unsettled.push(remark);
     }
     Ok(())
 }

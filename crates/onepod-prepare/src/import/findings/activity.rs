@@ -4,7 +4,7 @@ use one_objects::vm::{LcmState, State};
 use onepod_os::elsewhere::{HOLD_VM, SAVE_AND_DELETE_HOOK};
 use onepod_os::error::BoxError;
 
-use super::{Survey, named};
+use super::{Finding, Survey, Topic, named};
 
 /// The condition for the machines that oned would go on with by itself, or that have failed.
 fn unsettled() -> String {
@@ -16,17 +16,20 @@ fn unsettled() -> String {
     )
 }
 
-pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
+pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<Finding>, BoxError> {
     let mut findings = Vec::new();
     survey
         .tables
         .each("hook_pool", |id, hook| {
             let is = |path, value| hook.text_at(path).eq_ignore_ascii_case(value);
+            let (name, command) = (hook.text_at("NAME"), hook.text_at("TEMPLATE/COMMAND"));
+            // Its arguments can have the password of a BMC.
+            let command = command.split_whitespace().next().unwrap_or_default();
             if is("TEMPLATE/RESOURCE", "HOST") && is("TEMPLATE/STATE", "ERROR") {
-                findings.push(format!(
-                    "Hook {id} acts on hosts in the state ERROR, which a healthy host can enter during the move. \
+                findings.push(Finding::blocking(Topic::Hooks, format!(
+                    "Hook {id} ({name:?}) runs {command:?} for hosts in the state ERROR, which a healthy host can enter during the move. \
                      If it fences hosts or moves guests, save {}. After the move, follow docs/dead-hosts.md.", SAVE_AND_DELETE_HOOK.fill(&[&id, &id])
-                ));
+                )));
             }
         })
         .await?;
@@ -36,11 +39,11 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
         .select(["oid", "''"], "vm_pool", &unsettled())
         .await?;
     if !busy.is_empty() {
-        findings.push(format!(
+        findings.push(Finding::later(format!(
             "Some guests are pending, in an operation or failed: {}. Before the old cloud stops, let \
              operations end, and run {HOLD_VM} for a pending guest.",
             named("VM", busy.keys())
-        ));
+        )));
     }
     Ok(findings)
 }

@@ -12,9 +12,11 @@ use onepod_os::error::BoxError;
 use onepod_os::files::mounts;
 use onepod_os::files::space::Space;
 use onepod_os::format;
+use serde_json::{Value, json};
 
-use super::{Phase, Survey};
-use crate::import::machine::Folder;
+use super::{Finding, Phase, Survey, Topic};
+use crate::import::machine::{Folder, Machine};
+use crate::import::tables::Tables;
 
 /// With these transfer drivers, the front-end has the only files.
 const LOCAL_DRIVERS: [&str; 3] = ["local", "ssh", "fs_lvm_ssh"];
@@ -38,26 +40,57 @@ enum Way {
     Mount,
 }
 
-pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
-    let location = survey
-        .source
-        .machine
+/// The folders that the old machine has of the datastores which are copied.
+pub(in crate::import) async fn to_copy(machine: &Machine, tables: &Tables) -> Result<Vec<PathBuf>, BoxError> {
+    let mut folders = Vec::new();
+    let add = |id, datastore: &Element| {
+        let folder = machine.folders.as_ref().and_then(|folders| folders.get(&id));
+        if folder.is_some() && way(datastore, folder) == Some(Way::Copy) {
+            folders.push(path_of(id, machine));
+        }
+    };
+    tables.each("datastore_pool", add).await?;
+    Ok(folders)
+}
+
+fn location(machine: &Machine) -> &Path {
+    machine
         .datastore_location
         .as_deref()
-        .unwrap_or(Path::new(DEFAULT_LOCATION));
-    let (mut findings, mut copies, mut covered, mut shared) =
-        (Vec::new(), BTreeMap::new(), Vec::new(), Vec::new());
+        .unwrap_or(Path::new(DEFAULT_LOCATION))
+}
+
+fn path_of(id: i32, machine: &Machine) -> PathBuf {
+    location(machine).join(id.to_string()).components().collect()
+}
+
+pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<Finding>, BoxError> {
+    let location = location(&survey.source.machine);
+    let (mut findings, mut copies, mut covered, mut shared) = (
+        Vec::new(),
+        BTreeMap::new(),
+        survey.extra_folders.to_vec(),
+        Vec::new(),
+    );
     let listed = survey.source.machine.folders.as_ref();
     survey
         .tables
         .each("datastore_pool", |id, datastore| {
-            let path: PathBuf = location.join(id.to_string()).components().collect();
+            let path = path_of(id, &survey.source.machine);
             let folder = listed.and_then(|folders| folders.get(&id));
-            let way = way(datastore, folder);
-            findings.extend(remarks(id, datastore, folder, way));
+            let way = if survey.extra_folders.contains(&path) {
+                Some(Way::Copy)
+            } else {
+                way(datastore, folder)
+            };
+            findings.extend(
+                remarks(id, datastore, folder, way, survey.phase)
+                    .into_iter()
+                    .map(Finding::later),
+            );
             match way {
                 // A system datastore gets its folder only with the first guest that is undeployed.
-                Some(Way::Copy) if survey.phase == Phase::DryRun => {
+                Some(Way::Copy) if survey.phase != Phase::Imported => {
                     copies.insert(
                         path.clone(),
                         listed.map(|_| folder.map_or(0, |folder| folder.bytes)),
@@ -66,14 +99,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
                 }
                 Some(Way::Mount) if is_mounted(&survey.in_pod(&path)) => shared.push(path),
                 Some(Way::Mount) => {
-                    let origin = folder
-                        .filter(|folder| is_on_network(folder))
-                        .map_or("the hosts' share", |folder| &folder.source);
-                    findings.push(format!(
-                        "Datastore {id} is shared storage, and must not be copied. Mount {origin} at {} \
-                         with extraVolumes and extraVolumeMounts.",
-                        path.display()
-                    ));
+                    findings.push(missing_mount(id, &path, folder));
                     covered.push(path);
                 }
                 _ => {}
@@ -88,10 +114,14 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
             .sum::<Option<u64>>()
             .map_or("a size that the archive does not say".to_owned(), format::bytes);
         let folders: Vec<_> = copies.keys().map(|path| path.display().to_string()).collect();
-        findings.push(format!(
-            "The datastores to copy have {size}: DATASTORES=\"{}\"",
-            folders.join(" ")
-        ));
+        findings.push(Finding::automatic(if survey.phase == Phase::Check {
+            format!("The datastores to copy have {size}: {}.", folders.join(", "))
+        } else {
+            format!(
+                "The datastores to copy have {size}: DATASTORES=\"{}\"",
+                folders.join(" ")
+            )
+        }));
     }
     let mut missing: BTreeMap<PathBuf, Vec<String>> = BTreeMap::new();
     for file in local_files::list(location, &survey.tables.settings, &survey.tables.paths).await? {
@@ -112,13 +142,31 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
         } else {
             "Copy"
         };
-        format!(
+        let text = format!(
             "The pod lacks the files of {}. {remedy} {} before the start.",
             format::list(users),
             path.display()
-        )
+        );
+        Finding::blocking(Topic::Datastores, text)
     }));
     Ok(findings)
+}
+
+fn missing_mount(id: i32, path: &Path, folder: Option<&Folder>) -> Finding {
+    let folder = folder.filter(|folder| is_on_network(folder));
+    let origin = folder.map_or("the hosts' share", |folder| &folder.source);
+    let text = format!(
+        "Datastore {id} is shared storage, and must not be copied. Mount {origin} at {} with extraVolumes and extraVolumeMounts.",
+        path.display()
+    );
+    let values = folder.and_then(Folder::nfs_export).map(|(server, export)| {
+        let name = format!("datastore-{id}");
+        json!({
+            "extraVolumes": [{"name": name, "nfs": {"server": server, "path": export}}],
+            "extraVolumeMounts": [{"name": name, "mountPath": path}],
+        })
+    });
+    Finding::blocking(Topic::Datastores, text).with_values(values.unwrap_or_default())
 }
 
 /// `None` if the front-end has none of its files.
@@ -137,7 +185,13 @@ fn way(datastore: &Element, folder: Option<&Folder>) -> Option<Way> {
 }
 
 /// What neither a copy nor a mount settles.
-fn remarks(id: i32, datastore: &Element, folder: Option<&Folder>, way: Option<Way>) -> Vec<String> {
+fn remarks(
+    id: i32,
+    datastore: &Element,
+    folder: Option<&Folder>,
+    way: Option<Way>,
+    phase: Phase,
+) -> Vec<String> {
     let driver = datastore.text_at("TM_MAD");
     let mut remarks = Vec::new();
     if BRIDGED_DRIVERS.contains(&driver) && !has_bridge(datastore) {
@@ -151,6 +205,8 @@ fn remarks(id: i32, datastore: &Element, folder: Option<&Folder>, way: Option<Wa
     {
         let remedy = if SHARED_DRIVERS.contains(&driver) {
             "That machine is its file server: keep it in service"
+        } else if phase == Phase::Check {
+            "If its driver needs these files on the front-end, name its folder with --copy"
         } else {
             "If its driver needs these files on the front-end, add its folder to DATASTORES"
         };
@@ -181,7 +237,7 @@ fn is_on_network(folder: &Folder) -> bool {
 fn lack_of_space(
     copies: &BTreeMap<PathBuf, Option<u64>>,
     survey: &Survey<'_>,
-) -> Result<Vec<String>, BoxError> {
+) -> Result<Vec<Finding>, BoxError> {
     let mut volumes: BTreeMap<u64, (&Path, u64)> = BTreeMap::new();
     for (path, bytes) in copies {
         let nearest = path
@@ -200,25 +256,44 @@ fn lack_of_space(
     for (path, needed) in volumes.into_values() {
         let space = Space::of(&survey.in_pod(path))?.bytes;
         if !mounts::is_writable(&survey.in_pod(path)) {
-            findings.push(format!(
+            findings.push(Finding::fatal(format!(
                 "The datastores need {} below {}, where the pod cannot write. Mount a volume at \
                  DATASTORE_LOCATION with extraVolumes and extraVolumeMounts.",
                 format::bytes(needed),
                 path.display()
-            ));
+            )));
         } else if space.total > 0 && needed + space.reserve > space.free {
             // The status calls a volume nearly full at 90 %.
             let size = ((space.total - space.free + needed) / 4 * 5).div_ceil(GIBIBYTE);
-            findings.push(format!(
-                "The datastores need {} on the volume of {}, which has {} free. Enlarge it: for the chart's \
-                 own volume, set persistence.size={size}Gi.",
+            let (name, values) = size_value(&format!("{size}Gi"), survey);
+            let text = format!(
+                "The datastores need {} on the volume of {}, which has {} free. Enlarge it: for the chart's own volume, set \
+                 {name}={size}Gi.",
                 format::bytes(needed),
                 path.display(),
                 format::bytes(space.free)
-            ));
+            );
+            let values = if path.starts_with("/var/lib/one") {
+                values
+            } else {
+                Value::Null
+            };
+            findings.push(Finding::blocking(Topic::Datastores, text).with_values(values));
         }
     }
     Ok(findings)
+}
+
+/// The name of the value with the size of the datastores' volume, and that value.
+fn size_value(size: &str, survey: &Survey<'_>) -> (&'static str, Value) {
+    if survey.settings.has_own_volume() {
+        (
+            "persistence.shared.size",
+            json!({"persistence": {"shared": {"size": size}}}),
+        )
+    } else {
+        ("persistence.size", json!({"persistence": {"size": size}}))
+    }
 }
 
 /// What an earlier copy has brought.

@@ -4,24 +4,17 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use onepod_os::error::BoxError;
-use onepod_settings::extra_files::Place;
 
-use super::Survey;
+use super::{Finding, Survey, Topic};
 use crate::import::machine::{effective_lines, read_text};
 use crate::import::source::files_below;
 
 const FOLDER: &str = "remotes/etc";
 
-pub(super) fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
+pub(super) fn findings(survey: &Survey<'_>) -> Result<Vec<Finding>, BoxError> {
     let mut findings = Vec::new();
     for name in files_below(&survey.home.join(FOLDER))? {
-        let place = Place::Remote(Path::new("etc").join(&name));
-        if survey
-            .settings
-            .extra_files()
-            .iter()
-            .any(|file| file.place == place)
-        {
+        if survey.is_given_remote(&format!("etc/{name}")) {
             continue;
         }
         let read = |home: &Path| read_text(&home.join(FOLDER).join(&name)).map(Option::unwrap_or_default);
@@ -33,10 +26,10 @@ pub(super) fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
             .map(str::trim)
             .collect();
         if !missing.is_empty() {
-            findings.push(format!(
+            findings.push(Finding::blocking(Topic::Drivers, format!(
                 "/var/lib/one/{FOLDER}/{name} stays as you have it. Add the new settings of this release on the old machine: `{}`.",
                 missing.join("`, `")
-            ));
+            )));
         }
     }
     Ok(findings)

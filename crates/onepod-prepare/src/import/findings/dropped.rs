@@ -8,7 +8,7 @@ use one_objects::service::{DOCUMENT_TYPE, TEMPLATE_DOCUMENT_TYPE};
 use onepod_os::elsewhere::{IMPORT_WILD_GUEST, SHOW_DOCUMENT};
 use onepod_os::error::BoxError;
 
-use super::{Survey, named};
+use super::{Finding, Survey, Topic, named};
 
 /// Each pool, the name of its objects, the attribute with their driver, and the folder of such drivers in the remotes.
 const DRIVERS: [[&str; 4]; 5] = [
@@ -23,17 +23,17 @@ const WITHOUT_FOLDER: [&str; 4] = ["", "-", "dummy", "qemu"];
 /// The migration to 7.0 keeps only OneFlow's services and their templates (`feature_6680_6682`).
 const OTHER_DOCUMENTS: &str = formatcp!("type NOT IN ({DOCUMENT_TYPE}, {TEMPLATE_DOCUMENT_TYPE})");
 
-pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
+pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<Finding>, BoxError> {
     let tables = survey.tables;
-    let mut findings = Vec::from_iter(patches(survey));
+    let mut findings = Vec::from_iter(patches(survey).map(Finding::later));
     let wild = tables.wild_guests().await?;
     if !wild.is_empty() {
-        findings.push(format!(
-            "OpenNebula 7 drops the guests of {IMPORT_WILD_GUEST}, which run on without management: {}. To \
+        findings.push(Finding::later(format!(
+            "Some guests come from {IMPORT_WILD_GUEST}. OpenNebula 7 drops them, so they run on without management: {}. To \
              keep one in the cloud, make images of its disks with `oneimage create`, and a new guest of \
              those.",
             named("VM", wild)
-        ));
+        )));
     }
     if tables.precede_7().await? {
         let documents = tables
@@ -41,11 +41,11 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
             .select(["oid", "''"], "document_pool", OTHER_DOCUMENTS)
             .await?;
         if !documents.is_empty() {
-            findings.push(format!(
+            findings.push(Finding::later(format!(
                 "OpenNebula 7 drops providers, provisions and the documents of addons: {}. Save what you \
                  need with {SHOW_DOCUMENT}.",
                 named("document", documents.keys())
-            ));
+            )));
         }
     }
     for [pool, kind, attribute, folder] in DRIVERS {
@@ -61,11 +61,11 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
         for (driver, ids) in users {
             let path = format!("/var/lib/one/remotes/{folder}/{driver}");
             if !WITHOUT_FOLDER.contains(&driver.as_str()) && !survey.will_have(Path::new(&path)) {
-                findings.push(format!(
+                findings.push(Finding::blocking(Topic::Drivers, format!(
                     "This release lacks the driver {driver} of {}. Delete what uses it, change {attribute}, \
                      or put {path} into the value `files`.",
                     named(kind, ids)
-                ));
+                )));
             }
         }
     }

@@ -4,19 +4,23 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use one_objects::host;
-use onepod_hosts::check::visit::{Obstacle, Role, visit};
+use one_xmlrpc::Element;
+use onepod_hosts::check::visit::{Obstacle, Role, Visitor, visit};
 use onepod_os::error::BoxError;
-use onepod_os::files;
 use onepod_os::files::secrets::SecretFiles;
+use onepod_os::{files, format};
 use onepod_settings::extra_files::Place;
 use onepod_settings::ssh_key::KEY_FILES;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{Phase, Survey};
+use super::{Finding, Phase, Survey, Topic};
+use crate::import::Plan;
 
 const DRY_RUN_TIMEOUT: Duration = Duration::from_mins(2);
 /// This time is a part of the outage.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(10);
+
+const UNKNOWN_ADDRESS: &str = "ADDRESS";
 
 const SSH_DRIVERS: [&str; 3] = ["kvm", "qemu", "lxc"];
 
@@ -27,17 +31,16 @@ const SERVERS: [[&str; 2]; 3] = [
     ["RSYNC_HOST", "RSYNC_USER"],
 ];
 
-pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxError> {
+pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<Finding>, BoxError> {
     let mut findings = Vec::new();
     let mut targets = targets(survey).await?;
     if survey.settings.advertised().ssh_address.is_none()
         && targets.values().any(|role| *role == Role::Hypervisor)
     {
-        findings.push(
+        findings.push(Finding::fatal(
             "The front-end has no address for the hosts. Set service.hypervisors.type to LoadBalancer or \
-             NodePort: see docs/hypervisors.md."
-                .to_owned(),
-        );
+             NodePort: see docs/hypervisors.md.",
+        ));
     }
     let mut obstacles: BTreeMap<Obstacle, Vec<String>> = BTreeMap::new();
     for (name, _) in targets.extract_if(.., |name, role| {
@@ -48,36 +51,126 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     if !targets.is_empty() {
         tracing::info!(
             "import: logging in to {}",
-            onepod_os::format::count(targets.len(), "machine", "machines")
+            format::count(targets.len(), "machine", "machines")
         );
-        let secrets = SecretFiles::new(survey.paths)?;
-        let timeout = if survey.phase == Phase::DryRun {
-            DRY_RUN_TIMEOUT
-        } else {
-            IMPORT_TIMEOUT
-        };
-        let release = onepod_render::release(survey.paths);
-        for (name, obstacle) in visit(
-            &targets,
-            &release,
-            &ssh_options(survey, &secrets)?,
-            timeout,
-            survey.tools,
-        )
-        .await
-        {
-            obstacles.entry(obstacle).or_default().push(name);
+    }
+    for (name, obstacle) in visit_all(&targets, survey).await? {
+        obstacles.entry(obstacle).or_default().push(name);
+    }
+    findings.extend(
+        obstacles
+            .iter()
+            .map(|(obstacle, names)| finding(obstacle, names, survey)),
+    );
+    findings.extend(offline(survey).await?);
+    Ok(findings)
+}
+
+/// A check visits a machine whose name only the old machine knows by its address too, so that one run finds all that it needs.
+async fn visit_all(
+    targets: &BTreeMap<String, Role>,
+    survey: &Survey<'_>,
+) -> Result<Vec<(String, Obstacle)>, BoxError> {
+    let secrets = SecretFiles::new(survey.paths)?;
+    let options = ssh_options(survey, &secrets)?;
+    let timeout = if survey.phase == Phase::Imported {
+        IMPORT_TIMEOUT
+    } else {
+        DRY_RUN_TIMEOUT
+    };
+    let release = onepod_render::release(survey.paths);
+    let mut found = visit(targets, &release, &options, timeout, survey.tools).await;
+    if survey.phase != Phase::Check {
+        return Ok(found);
+    }
+    let mut names = BTreeMap::new();
+    for (login, _) in found
+        .iter()
+        .filter(|(_, obstacle)| *obstacle == Obstacle::Unresolved)
+    {
+        let name = without_user(login);
+        if let Some(address) = survey.source.machine.hosts.get(&name.to_lowercase()) {
+            names.insert(
+                format!("{}{address}", &login[..login.len() - name.len()]),
+                login.clone(),
+            );
         }
     }
-    findings.extend(obstacles.iter().map(|(obstacle, names)| match obstacle {
-        Obstacle::Unresolved => format!(
-            "{} Add them to your DNS, or set hostAliases: {}",
-            obstacle.describe(names),
-            aliases(names, survey)
+    let by_address = names
+        .iter()
+        .map(|(address, login)| (address.clone(), targets[login]))
+        .collect();
+    let mut more = visit(&by_address, &release, &options, timeout, survey.tools).await;
+    // The settings of ssh for the name may not apply to the address.
+    more.retain(|(_, obstacle)| !matches!(obstacle, Obstacle::NoLogin(_)));
+    found.extend(
+        more.into_iter()
+            .map(|(address, obstacle)| (names[&address].clone(), obstacle)),
+    );
+    Ok(found)
+}
+
+fn finding(obstacle: &Obstacle, names: &[String], survey: &Survey<'_>) -> Finding {
+    let text = obstacle.describe(names);
+    match obstacle {
+        Obstacle::Unresolved if survey.phase == Phase::Check => {
+            let mut known = aliases(names, survey);
+            known.retain(|alias| alias["ip"] != UNKNOWN_ADDRESS);
+            let values = (!known.is_empty()).then(|| json!({"hostAliases": known}));
+            Finding::blocking(
+                Topic::Hosts,
+                format!("{text} Add them to your DNS, or to hostAliases."),
+            )
+            .with_values(values.unwrap_or_default())
+        }
+        Obstacle::Unresolved => Finding::blocking(
+            Topic::Hosts,
+            format!(
+                "{text} Add them to your DNS, or set hostAliases: {}",
+                json!(aliases(names, survey))
+            ),
         ),
-        _ => obstacle.describe(names),
-    }));
-    Ok(findings)
+        Obstacle::Package(version) if survey.phase == Phase::Check => Finding::automatic(format!(
+            "The node package of {} is {version}. The move upgrades it and restarts libvirt, and no guest reboots.",
+            names.join(", ")
+        )),
+        Obstacle::FrontEnd => Finding::fatal(text),
+        _ => Finding::blocking(Topic::Hosts, text),
+    }
+}
+
+async fn offline(survey: &Survey<'_>) -> Result<Option<Finding>, BoxError> {
+    let mut names = Vec::new();
+    let add = |_, host: &Element| {
+        if is_reached_with_ssh(host) && host.number("STATE") == Some(host::State::Offline) {
+            names.push(host.text_at("NAME").to_owned());
+        }
+    };
+    survey.tables.each("host_pool", add).await?;
+    Ok((!names.is_empty()).then(|| {
+        Finding::later(format!(
+            "Offline hosts are neither checked nor joined: {}. Before you enable one, run the script of \
+             `onepod host join-script --upgrade` there.",
+            names.join(", ")
+        ))
+    }))
+}
+
+/// The identity of each host that lets the pod in, by the host's name.
+pub(in crate::import) async fn identities(
+    plan: &Plan,
+    survey: &Survey<'_>,
+) -> Result<BTreeMap<String, String>, BoxError> {
+    let secrets = SecretFiles::new(survey.paths)?;
+    let options = ssh_options(survey, &secrets)?;
+    let names: Vec<_> = plan.hosts.iter().map(|host| host.machine.name.as_str()).collect();
+    Ok(Visitor::new(&options, DRY_RUN_TIMEOUT, survey.tools)
+        .identities(&names)
+        .await)
+}
+
+pub(in crate::import) fn is_reached_with_ssh(host: &Element) -> bool {
+    SSH_DRIVERS.contains(&host.text_at("VM_MAD"))
 }
 
 /// By their names for ssh.
@@ -103,9 +196,7 @@ async fn targets(survey: &Survey<'_>) -> Result<BTreeMap<String, Role>, BoxError
     survey
         .tables
         .each("host_pool", |_, host| {
-            if SSH_DRIVERS.contains(&host.text_at("VM_MAD"))
-                && host.number("STATE") != Some(host::State::Offline)
-            {
+            if is_reached_with_ssh(host) && host.number("STATE") != Some(host::State::Offline) {
                 targets.insert(host.text_at("NAME").to_owned(), Role::Hypervisor);
             }
         })
@@ -114,7 +205,7 @@ async fn targets(survey: &Survey<'_>) -> Result<BTreeMap<String, Role>, BoxError
 }
 
 /// Gives ssh copies of the keys, settings and known hosts that the front-end will have, so that it changes none of them.
-fn ssh_options(survey: &Survey<'_>, secrets: &SecretFiles) -> Result<Vec<String>, BoxError> {
+pub(super) fn ssh_options(survey: &Survey<'_>, secrets: &SecretFiles) -> Result<Vec<String>, BoxError> {
     let imported = survey.home.join(".ssh");
     let directory = if imported.is_dir() {
         imported
@@ -150,17 +241,29 @@ fn ssh_options(survey: &Survey<'_>, secrets: &SecretFiles) -> Result<Vec<String>
     ];
     for name in KEY_FILES {
         let given = survey.settings.ssh_key().filter(|key| key.file_name() == name);
-        if let Some(key) = given.map(|key| key.pem().expose().to_owned()).or(read(name)?) {
+        let given = given.map(|key| key.pem().expose().to_owned());
+        // A move puts the old key into the Secret, whereas a start after an import replaces it with the Secret's.
+        let key = if survey.phase == Phase::Check {
+            read(name)?.or(given)
+        } else {
+            given.or(read(name)?)
+        };
+        if let Some(key) = key {
             options.push(option("-i", name, &key)?);
         }
     }
     Ok(options)
 }
 
-fn aliases(logins: &[String], survey: &Survey<'_>) -> serde_json::Value {
-    let names = logins
-        .iter()
-        .filter_map(|login| login.rsplit('@').next())
-        .map(str::to_lowercase);
-    names.map(|name| json!({"ip": survey.source.machine.hosts.get(&name).map_or("ADDRESS".to_owned(), ToString::to_string), "hostnames": [name]})).collect()
+fn aliases(logins: &[String], survey: &Survey<'_>) -> Vec<Value> {
+    let alias = |login: &String| {
+        let name = without_user(login).to_lowercase();
+        let address = survey.source.machine.hosts.get(&name);
+        json!({"ip": address.map_or(UNKNOWN_ADDRESS.to_owned(), ToString::to_string), "hostnames": [name]})
+    };
+    logins.iter().map(alias).collect()
+}
+
+fn without_user(login: &str) -> &str {
+    login.rsplit('@').next().unwrap_or(login)
 }

@@ -1,5 +1,7 @@
 //! Replaces collations that the server lacks: `MySQL` has `utf8mb4_0900_ai_ci` by default, and MariaDB 11 `utf8mb4_uca1400_ai_ci`.
 //!
+//! Tables in latin1 become utf8mb4, so their collations are always replaced.
+//!
 //! A collation decides which names are the same, and changes no stored byte.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,16 +11,20 @@ use onepod_database::mysql;
 use onepod_os::error::BoxError;
 use onepod_settings::MySql;
 
+use super::latin1;
+
 /// MariaDB 10.10 and newer list some collations without their character set in the first table, and have the full name in the second.
 const LISTS: [&str; 2] = [
     "SELECT collation_name FROM information_schema.collations",
     "SELECT full_collation_name FROM information_schema.collation_character_set_applicability",
 ];
 
+const BINARY: &str = "utf8mb4_bin";
+
 const UNKNOWN_COLUMN: u16 = 1054;
 
 /// By the name in the dump.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 pub(super) struct Replacements(BTreeMap<String, String>);
 
 impl Replacements {
@@ -36,16 +42,22 @@ impl Replacements {
         let known = known.await.map_err(|error| error.with_server(server))?;
         let replacements = Self::among(collations, &known);
         for (old, new) in &replacements.0 {
-            tracing::info!("import: the server has no collation {old}, so the tables get {new}");
+            if is_latin1(old) {
+                tracing::info!("import: the tables in {old} get {new}");
+            } else {
+                tracing::info!("import: the server has no collation {old}, so the tables get {new}");
+            }
         }
         Ok(replacements)
     }
 
     /// A collation without a replacement stays, and the server names it in its error.
     fn among(collations: &BTreeSet<String>, known: &BTreeSet<String>) -> Self {
-        let missing = collations.iter().filter(|name| !known.contains(&canonical(name)));
+        let missing = collations
+            .iter()
+            .filter(|name| is_latin1(name) || !known.contains(&canonical(name)));
         let replace = |name: &String| {
-            let similar = similar(&canonical(name));
+            let similar = similar(&canonical(in_unicode(name)));
             Some((
                 name.clone(),
                 similar.into_iter().find(|name| known.contains(name))?,
@@ -54,8 +66,28 @@ impl Replacements {
         Self(missing.filter_map(replace).collect())
     }
 
+    pub(super) fn with_binary_for_latin1(mut self) -> Self {
+        for (_, new) in self.0.iter_mut().filter(|(old, _)| is_latin1(old)) {
+            BINARY.clone_into(new);
+        }
+        self
+    }
+
     pub(super) fn of<'a>(&'a self, collation: &'a str) -> &'a str {
         self.0.get(collation).map_or(collation, String::as_str)
+    }
+}
+
+fn is_latin1(collation: &str) -> bool {
+    collation.starts_with(latin1::CHARSET)
+}
+
+/// The bytes of UTF-8 in a table of latin1 keep accented letters apart, so the new collation must do that too.
+fn in_unicode(collation: &str) -> &str {
+    match collation {
+        _ if !is_latin1(collation) => collation,
+        _ if collation.ends_with("_ci") => "utf8mb4_as_ci",
+        _ => BINARY,
     }
 }
 
@@ -113,6 +145,13 @@ mod tests {
             ("utf8mb4_uca1400_ai_ci", mariadb_10_6, "utf8mb4_unicode_520_ci"),
             ("utf8mb4_uca1400_as_cs", mysql, "utf8mb4_0900_as_cs"),
             ("utf8mb3_uca1400_ai_ci", mysql, "utf8mb3_unicode_520_ci"),
+            (
+                "latin1_swedish_ci",
+                "latin1_swedish_ci utf8mb4_uca1400_as_ci",
+                "utf8mb4_uca1400_as_ci",
+            ),
+            ("latin1_swedish_ci", mariadb_10_6, "utf8mb4_bin"),
+            ("latin1_bin", mariadb, "utf8mb4_bin"),
             ("utf8_general_ci", mysql, "utf8_general_ci"),
         ] {
             let known = [everywhere, server].join(" ");

@@ -9,7 +9,7 @@ use rusqlite::{Connection, params_from_iter};
 
 use super::statement::{Change, Statement};
 use super::tokens::{Token, Tokens};
-use super::{Selection, quoted, reader};
+use super::{Selection, latin1, quoted, reader};
 use crate::import::feed::CopyError;
 
 /// These large tables stay empty.
@@ -41,7 +41,8 @@ pub(in crate::import) fn extract(
         match change {
             Change::Create(definition) => create(&table.name, &definition.column_names(), &connection),
             Change::Insert(rows) if !RECORDS.contains(&table.name.as_str()) => {
-                insert(&table.name, Tokens::new(rows), &connection)
+                let rows = latin1::correct(rows, &table.name, selection);
+                insert(&table.name, Tokens::new(&rows), &connection)
             }
             _ => Ok(()),
         }

@@ -7,6 +7,7 @@ use onepod_database::tables::is_onepods;
 use onepod_os::elsewhere::{DUMP_ONE_DATABASE, DUMP_OR_MYSQLDUMP};
 use onepod_os::format;
 
+use super::latin1;
 use super::reader::{self, Ending, Entry};
 use super::statement::{Change, Statement};
 use super::tokens::{Token, Tokens};
@@ -63,10 +64,15 @@ const UNICODE: [&str; 3] = ["utf8mb4", "utf8mb3", "utf8"];
 const AMBIGUOUS_CHARSETS: [&str; 5] = ["big5", "cp932", "gb18030", "gbk", "sjis"];
 
 /// What an import takes from a dump.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(in crate::import) struct Selection {
     pub(super) database: String,
     pub(super) collations: BTreeSet<String>,
+    pub(super) latin1_tables: BTreeSet<String>,
+    /// Whether the dump has the bytes of those tables as they are stored, and not converted to UTF-8.
+    pub(super) has_stored_bytes: bool,
+    /// See [`Options`](crate::import::Options).
+    pub(in crate::import) repairs_text: bool,
     /// What is left out or may be missing, for people.
     pub(in crate::import) warnings: Vec<String>,
 }
@@ -82,6 +88,7 @@ struct Database {
     /// Views, triggers and the like.
     objects: BTreeSet<String>,
     is_encrypted: bool,
+    has_stored_bytes: bool,
     /// The character set of the dump, if it lacks characters that a table can have.
     lossy_charset: Option<String>,
     /// The first statement that cannot be imported.
@@ -131,8 +138,15 @@ pub(in crate::import) fn survey(input: impl BufRead) -> Result<Selection, CopyEr
             format::list(&others)
         ));
     }
+    let latin1_tables = database
+        .created
+        .iter()
+        .filter(|(_, charset)| *charset == latin1::CHARSET);
     Ok(Selection {
         database: name,
+        latin1_tables: latin1_tables.map(|(table, _)| table.clone()).collect(),
+        has_stored_bytes: database.has_stored_bytes,
+        repairs_text: false,
         collations: database.collations,
         warnings,
     })
@@ -180,7 +194,8 @@ impl Database {
                 self.collations.extend(definition.collations());
                 self.is_encrypted |= definition.is_encrypted;
                 let names = names.unwrap_or("utf8mb4");
-                let keeps_all = ["utf8mb4", "binary"].contains(&names)
+                self.has_stored_bytes |= charset == latin1::CHARSET && [charset, "binary"].contains(&names);
+                let keeps_all = ["utf8mb4", "binary", charset].contains(&names)
                     || (charset != "utf8mb4" && UNICODE.contains(&names));
                 if !keeps_all {
                     self.lossy_charset = Some(names.to_owned());
@@ -239,7 +254,8 @@ impl Database {
             .filter(|table| !self.created.contains_key(*table))
             .collect();
         let mut tables = self.created.iter();
-        let not_unicode = tables.find(|(_, charset)| !UNICODE.contains(&charset.as_str()));
+        let unknown_charset =
+            tables.find(|(_, charset)| *charset != latin1::CHARSET && !UNICODE.contains(&charset.as_str()));
         Err(CopyError::Source(if let Some(problem) = &self.problem {
             problem.clone()
         } else if self.created.is_empty() {
@@ -253,11 +269,10 @@ impl Database {
                  --federated of onedb",
                 format::list(&missing)
             )
-        } else if let Some((table, charset)) = not_unicode {
+        } else if let Some((table, charset)) = unknown_charset {
             format!(
-                "table {table} of the dump has the character set {charset}, but oned needs utf8mb4 or utf8mb3. Such tables often \
-                 contain UTF-8, so they are not converted automatically: convert the old database as docs/databases.md describes, \
-                 and dump it again"
+                "table {table} of the dump has the character set {charset}, and the import takes only utf8mb4, utf8mb3 and latin1. \
+                 Convert a copy of the old database as docs/databases.md describes, and dump that"
             )
         } else {
             return Ok(());

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use super::collation::Replacements;
+use super::latin1;
 use super::tokens::{Token, Tokens};
 
 #[derive(Debug, Default)]
@@ -46,6 +47,11 @@ impl<'a> Definition<'a> {
                 definition.is_encrypted = lowercase(tokens.value()?).starts_with('y');
             }
         }
+        if definition.charset() == latin1::CHARSET {
+            definition
+                .collation
+                .get_or_insert_with(|| latin1::DEFAULT_COLLATION.to_owned());
+        }
         Some(definition)
     }
 
@@ -85,12 +91,13 @@ impl<'a> Definition<'a> {
     /// Writes what follows the table's name.
     pub(super) fn write(&self, replacements: &Replacements, output: &mut dyn Write) -> io::Result<()> {
         for (text, collation) in pieces(self.columns) {
-            output.write_all(text)?;
+            output.write_all(&without_latin1(text))?;
             if let Some(collation) = collation {
                 write!(output, " {}", replacements.of(&collation))?;
             }
         }
-        write!(output, " ENGINE=InnoDB CHARSET={}", self.charset())?;
+        let charset = self.charset().replace(latin1::CHARSET, "utf8mb4");
+        write!(output, " ENGINE=InnoDB CHARSET={charset}")?;
         if let Some(collation) = &self.collation {
             write!(output, " COLLATE={}", replacements.of(collation))?;
         }
@@ -99,6 +106,23 @@ impl<'a> Definition<'a> {
         }
         Ok(())
     }
+}
+
+/// Gives utf8mb4 to the columns that name latin1 themselves.
+fn without_latin1(columns: &[u8]) -> Vec<u8> {
+    let mut tokens = Tokens::new(columns);
+    let mut changed = Vec::new();
+    let mut copied = 0;
+    while let Some(token) = tokens.next() {
+        if token.is("SET") && tokens.accept(&[latin1::CHARSET]) {
+            let end = columns.len() - tokens.rest().len();
+            changed.extend_from_slice(&columns[copied..end - latin1::CHARSET.len()]);
+            changed.extend_from_slice(b"utf8mb4");
+            copied = end;
+        }
+    }
+    changed.extend_from_slice(&columns[copied..]);
+    changed
 }
 
 /// Splits columns into texts, each with the name of the collation that follows it.

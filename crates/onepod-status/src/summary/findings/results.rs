@@ -42,6 +42,11 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
         checks.is_serveradmin_secret_weak,
         "serveradmin's secret looks like one that oned has generated, which can be guessed. Run `onepod rotate serveradmin`.",
     ));
+    found.push(Warning.when(
+        checks.is_text_encoded_twice,
+        "The database has text that is encoded twice, so names may look garbled, and their users may be locked out. See \
+         docs/databases.md#text-that-is-encoded-twice.",
+    ));
     found.into_iter().flatten().collect()
 }
 

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use onepod_hosts::{onegate, sync};
 use onepod_os::paths::Paths;
+use onepod_prepare::move_record::Record;
 
 use crate::commands::quiesce::Api;
 use crate::commands::{CommandResult, print, print_error};
@@ -19,6 +20,9 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
+    if Record::load(paths)?.is_some_and(|record| record.has_way_back()) {
+        return Err("a move is under way, and changed guests could not go back. Its step finish gives them the new address".into());
+    }
     let (command, client) = super::connect(&args.api, paths).await?;
     let endpoint = onegate::endpoint(paths)?.ok_or(onepod_hosts::NO_ADDRESS)?;
     let outdated = onegate::outdated(&command.settings, paths).await?;

@@ -13,6 +13,7 @@ use super::program::onepod;
 use crate::pod::{assert_contains, exits_with};
 
 mod findings;
+mod latin1;
 
 /// Columns to which `rows.sql` gives values.
 const FILLED: [(&str, &[&str]); 5] = [
@@ -294,9 +295,9 @@ async fn refuses_an_unusable_dump_with_its_cause() {
     ] {
         world.refuses(&dump, parts).await;
     }
-    let latin = "ALTER TABLE opennebula.system_attributes CONVERT TO CHARACTER SET latin1";
-    world.server.administer(&[latin]).await;
-    let parts = ["table system_attributes", "latin1", "docs/databases.md"];
+    let cyrillic = "ALTER TABLE opennebula.system_attributes CONVERT TO CHARACTER SET cp1251";
+    world.server.administer(&[cyrillic]).await;
+    let parts = ["table system_attributes", "cp1251", "docs/databases.md"];
     world.refuses(&world.dump("opennebula"), &parts).await;
 }
 

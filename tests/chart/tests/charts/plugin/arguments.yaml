@@ -81,3 +81,11 @@ the login of the same cloud:
   arguments: ui --context c -n prod
   prints: kubectl opennebula --context c --namespace prod --pod one-0 status --credentials
 an output that is named like a file: {arguments: onedb backup -f front-ends, prints: <--><onedb><backup><-f><front-ends>}
+the help of a move needs no pod: {arguments: -n none move --help, prints: "[STEP] USER@OLD"}
+a move without its machine: {arguments: move check --chart c, code: 64, prints: needs the old machine}
+a machine that ssh would take for an option: {arguments: move -oProxyCommand=x --chart c, code: 64, prints: needs the old machine}
+a move without a chart: {arguments: move root@old, code: 64, prints: either --chart CHART}
+a move with a chart and GitOps: {arguments: move root@old --chart=c --gitops, code: 64, prints: either --chart CHART}
+a move with values that do not exist: {arguments: move root@old --chart c -f none, code: 64, prints: none is no file}
+an option that would not reach Helm: {arguments: --user u move root@old --chart c, code: 64, prints: Helm has no option like --user}
+a mistyped step installs nothing: {arguments: move chek root@old --chart c, code: 64, prints: "has got: chek root@old"}

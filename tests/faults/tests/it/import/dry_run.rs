@@ -2,7 +2,7 @@
 
 use super::*;
 
-const SCRIPT: &str = "onepod import --archive-script | HOME=/tmp ONE_AUTH=/var/lib/one/.one/one_auth sh > \
+pub(super) const SCRIPT: &str = "onepod import --archive-script | HOME=/tmp ONE_AUTH=/var/lib/one/.one/one_auth sh > \
                       /tmp/opennebula.tar.gz";
 
 #[fault]

@@ -14,7 +14,7 @@ hosts without a name or a login:
     hosts.txt: "192.0.2.11 kvm-1 # first\n"
     # A name with an empty label fails without a query.
     var/lib/one/.ssh/config: "Host kvm-1\n HostName kvm..1\nHost * !kvm-1\n ProxyCommand false\n"
-  findings: [service.hypervisors.type, '"ip":"192.0.2.11"', cannot log in to kvm-2]
+  findings: [service.hypervisors.type, '"ip":"192.0.2.11"', cannot log in to kvm-2, "neither checked nor joined: kvm-3"]
 
 hooks:
   sql: >

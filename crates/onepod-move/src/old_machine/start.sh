@@ -1,0 +1,20 @@
+# shellcheck shell=sh disable=SC2154 # See common.sh.
+# Undoes stop.sh, as far as that has come.
+
+main() {
+  wait_for_other_scripts
+  [ -e "$state/move" ] || return 0
+  [ "$(cat "$state/move")" = "$move" ] || fail "another move has stopped this machine"
+  for folder in $drop_ins; do
+    rm -f "$folder/moved.conf"
+    [ ! -d "$folder" ] || rmdir --ignore-fail-on-non-empty "$folder"
+  done
+  systemctl daemon-reload
+  if [ -s "$state/units" ]; then
+    # A unit whose stop was killed counts as failed.
+    systemctl reset-failed 'opennebula*'
+    xargs systemctl start <"$state/units"
+  fi
+  rm -r "$state"
+  echo "$(uname -n): the units of OpenNebula run as before"
+}

@@ -1,0 +1,179 @@
+//! The guards of `onepod move` against the loss of a newer disk. The test takes the place of the plugin, and the old machine is a test
+//! host with systemd, rsync and a unit that only has oned's name. `hypervisors::moves` in tests/e2e moves a real cloud.
+
+use support::hypervisors::{Host, Hosts};
+
+use super::dry_run::SCRIPT;
+use super::*;
+
+const DISK: &str = "datastores/1/disk";
+
+/// Makes a test host look like the machine of the archive, whose public key is `$1`.
+const OLD_MACHINE: &str = r#"set -e
+useradd --home-dir /var/lib/one --create-home oneadmin
+mkdir -p /etc/one /var/lib/one/.one /var/lib/one/.ssh /var/lib/one/datastores/0 /var/lib/one/datastores/1 /var/lib/one/datastores/2
+touch /etc/one/oned.conf /var/lib/one/.one/one_key
+echo "$1" >/var/lib/one/.ssh/authorized_keys
+chown -R oneadmin /var/lib/one
+cp /bin/sleep /usr/bin/oned
+printf '%s\n' '[Service]' Type=exec 'ExecStartPre=touch /var/lib/one/config' 'ExecStart=/usr/bin/oned infinity' >/etc/systemd/system/opennebula.service
+systemctl start opennebula"#;
+
+#[fault]
+fn a_move_never_replaces_a_newer_disk(bed: &mut TestBed) -> Result<()> {
+    let hosts = Hosts::beside(bed, 9, 1)?;
+    let mut plugin = Plugin::new(bed, &hosts.first)?;
+    let disk = bed.pod.volume().join(DISK);
+    let expect_disk = |text: &str| expect(&fs::read_to_string(&disk)?, &[text]);
+    let write_old_disk = |text: &str| hosts.first.run(&format!("echo {text} >/var/lib/one/{DISK}"));
+    let old_runs = || hosts.first.run("systemctl is-active opennebula").is_ok();
+
+    write_old_disk("first")?;
+    fs::write(&disk, "foreign")?;
+    expect(
+        &plugin.run(bed, "move --yes")?,
+        &["which this move has not put there", "blocked"],
+    )?;
+    expect_disk("foreign")?;
+    fs::remove_file(&disk)?;
+
+    expect(&plugin.run(bed, "move")?, &["Stop it now?"])?;
+    expect_disk("first")?;
+    plugin.expect_no_start(bed)?;
+
+    write_old_disk("again")?;
+    expect(
+        &plugin.run(bed, "move --yes")?,
+        &["The cloud runs in the cluster"],
+    )?;
+    expect_disk("again")?;
+    plugin
+        .container
+        .exec(&[], &["onepod", "host", "update-onegate"])?
+        .expect_error(1, &["a move is under way"])?;
+    ensure!(hosts.first.run("systemctl start opennebula").is_err() && !old_runs());
+    expect(&plugin.run(bed, "back")?, &["The cloud is at the old machine"])?;
+    ensure!(old_runs());
+    plugin.expect_no_start(bed)?;
+
+    expect(
+        &plugin.run(bed, "move --yes")?,
+        &["The cloud runs in the cluster"],
+    )?;
+    let change = format!(
+        "VM {} is new",
+        bed.call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?
+    );
+    fs::write(&disk, "newer")?;
+    expect(&plugin.run(bed, "back")?, &["there is no way back", &change])?;
+    ensure!(plugin.phase == "trial", "the refusal has stopped the front-end");
+    plugin.set_phase(bed, "import")?;
+    expect(&plugin.run(bed, "back")?, &["there is no way back", &change])?;
+    expect(
+        &plugin.run(bed, "move --yes")?,
+        &["The cloud runs in the cluster"],
+    )?;
+    expect_disk("newer")?;
+
+    // Without the record, nothing says whose the files and the database are.
+    plugin.set_phase(bed, "import")?;
+    fs::remove_file(bed.pod.volume().join("backups/move.json"))?;
+    for step in ["move --yes", "back"] {
+        expect(
+            &plugin.run(bed, step)?,
+            &["a move into another release has stopped"],
+        )?;
+    }
+    ensure!(!old_runs());
+    hosts
+        .first
+        .run("rm /etc/systemd/system/opennebula*.d/moved.conf")?;
+    expect(
+        &plugin.run(bed, "move --yes")?,
+        &["has a cloud already", "has not put there", "blocked"],
+    )?;
+    expect_disk("newer")
+}
+
+struct Plugin<'a> {
+    old: &'a Host,
+    archive: PathBuf,
+    container: Container,
+    phase: String,
+}
+
+impl<'a> Plugin<'a> {
+    /// Makes the archive of a stopped cloud, and leaves an empty front-end in maintenance mode.
+    fn new(bed: &mut TestBed, old: &'a Host) -> Result<Self> {
+        // The test bed's first password has characters with which `onedb` cannot log in.
+        bed.rotate_database_password()?;
+        bed.start_services()?.stop()?;
+        let mut machine = start_maintenance(bed)?;
+        machine.run(&["sh", "-ec", SCRIPT])?;
+        old.run(&format!(
+            "set -- '{}'\n{OLD_MACHINE}",
+            machine.run(&["onepod", "ssh-key"])?.trim()
+        ))?;
+        let archive = bed.pod.path(ARCHIVE);
+        fs::copy(bed.pod.path("tmp").join(ARCHIVE), &archive)?;
+        machine.stop()?;
+        lose_everything(bed)?;
+        Ok(Self {
+            old,
+            archive,
+            container: start_maintenance(bed)?,
+            phase: "import".to_owned(),
+        })
+    }
+
+    /// Returns all that the operator sees, and the last instruction. A question ends the run, as the answer no does.
+    fn run(&mut self, bed: &mut TestBed, step: &str) -> Result<String> {
+        let session = word(8);
+        let mut first = "--first";
+        let mut reply = Vec::new();
+        let mut shown = String::new();
+        loop {
+            fs::write(bed.pod.path("tmp/reply"), &reply)?;
+            let command = format!(
+                r#"onepod move {step} root@old --ignore settings,operations --session {session} {first} --annotation '{{"phase":"{}"}}' </tmp/reply"#,
+                self.phase
+            );
+            let output = self.container.exec(&[], &["sh", "-c", &command])?;
+            shown += &output.stderr;
+            let (head, text) = output.stdout.split_once('\n').unwrap_or_default();
+            let text = text.strip_suffix("end\n").unwrap_or_default();
+            first = "";
+            reply = match head.split_once(' ').unwrap_or((head, "")) {
+                ("ask", _) => {
+                    format!("onepod-machine root@old\n{}\nonepod-exit 0", self.old.run(text)?).into()
+                }
+                ("run", _) => self.old.run(text).map(|_| Vec::new())?,
+                ("fetch", _) => fs::read(&self.archive)?,
+                ("values", _) => b"{}".into(),
+                ("phase", phase) => self.set_phase(bed, phase).map(|()| Vec::new())?,
+                _ => return Ok(shown + &output.stdout),
+            };
+        }
+    }
+
+    fn set_phase(&mut self, bed: &mut TestBed, phase: &str) -> Result<()> {
+        self.container.stop()?;
+        self.container = if phase == "import" {
+            start_maintenance(bed)?
+        } else {
+            bed.pod.replace_empty_dirs()?;
+            bed.start_services()?
+        };
+        phase.clone_into(&mut self.phase);
+        Ok(())
+    }
+
+    /// As after a `helm upgrade` without the value `move.phase`.
+    fn expect_no_start(&mut self, bed: &mut TestBed) -> Result<()> {
+        self.container.stop()?;
+        bed.pod.replace_empty_dirs()?;
+        bed.expect_refusal(1, &["the cloud is at the old machine"])?;
+        self.container = start_maintenance(bed)?;
+        Ok(())
+    }
+}
