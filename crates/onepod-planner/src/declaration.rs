@@ -7,6 +7,7 @@ use crate::Kind;
 use crate::declared::Declared;
 use crate::secrets::Secrets;
 
+mod context;
 mod ignored;
 mod numbers;
 mod parse;

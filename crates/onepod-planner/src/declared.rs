@@ -25,6 +25,8 @@ pub(crate) struct Declared {
     pub(crate) driver: Option<String>,
     /// The mistake for which a quota is not applied.
     pub(crate) invalid_quota: Option<String>,
+    /// Why a template is not applied: its guests would not get the value of a Secret.
+    pub(crate) altered_secret: Option<String>,
 }
 
 /// The declared value of an attribute.

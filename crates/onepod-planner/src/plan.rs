@@ -168,6 +168,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         } else {
             plan_whole(&mut draft);
         }
+        if let Some(reason) = &declared.altered_secret {
+            draft.fail(reason);
+        }
         draft.check_ids(&mut plan.warnings);
         draft.refuse_unknown_limits();
         draft.confine_quota_problems(existing, &mut plan.warnings);

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::*;
 
+mod context;
 mod earlier_values;
 mod edits;
 mod meaning;

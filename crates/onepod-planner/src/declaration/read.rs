@@ -215,7 +215,20 @@ impl Reader<'_> {
                 self.warn(&format!("{path}.{name}"), &message);
             }
         }
+        if kind == Kind::Template {
+            self.check_context(path, &mut declared);
+        }
         declared
+    }
+
+    /// An earlier release may have run with such a template, so it holds up no other object.
+    fn check_context(&mut self, path: &str, template: &mut Declared) {
+        for alteration in super::context::check(template, &self.declaration.secrets) {
+            self.warn(&format!("{path}.{}", alteration.path), &alteration.message);
+            if alteration.is_certain {
+                template.altered_secret = Some(format!("{} {}", alteration.path, alteration.message));
+            }
+        }
     }
 
     fn is_absent(&mut self, path: &str, object: &Value) -> bool {
