@@ -1,4 +1,5 @@
-//! Decides before the transfer whether an upload gives a usable image. Each refusal has the step that prepares the upload.
+//! Decides before the transfer whether an upload gives a usable image. It refuses only a file of which OpenNebula would make no
+//! image, or a dependent one. Each refusal and each warning has the step that prepares the file.
 
 use std::path::Path;
 
@@ -57,7 +58,7 @@ impl Upload<'_> {
         ))
     }
 
-    /// Returns a warning for a disk that guests can use with limits.
+    /// Returns a warning for a file that OpenNebula stores, although guests cannot use it as a disk, or only with limits.
     pub(super) fn check_contents(&self, contents: &Contents) -> Result<Option<String>, String> {
         let Contents { compression, payload } = contents;
         let is_dependent = matches!((compression, payload), (None, Payload::Dependent(_)));
@@ -69,38 +70,41 @@ impl Upload<'_> {
             return Ok((is_packed && self.image_type == "DATABLOCK").then(|| warning.to_owned()));
         }
         let datastore = self.datastore.name();
+        let is_unpacked = self.datastore.has_known_driver() && self.datastore.decompresses();
         let convert = |problem: &str| format!("{problem}. {}", self.advice_to_convert(*compression));
         match (compression, payload) {
-            (_, Payload::Damaged(complaint)) => Err(format!("the file cannot be unpacked ({complaint}). Download it again")),
-            (_, Payload::Markup) => Err(
-                "the file is an XML or HTML document, and no disk. Upload the disk that it describes, or download the file again".to_owned(),
-            ),
             (_, Payload::Dependent(reference)) => Err(convert(&format!("the disk has {reference}"))),
-            (None, Payload::Packed(packing)) => Err(format!("the file is {}. {}", packing.description, self.advice_to_unpack(packing))),
-            (Some(outer), Payload::Packed(inner)) => Err(format!(
-                "the file is {}, and its content is {}. Unpack it with `{} && {}`, and upload the disk",
-                outer.description,
-                inner.description,
-                command(outer, &self.file_name()),
-                command(inner, &self.unpacked_name())
+            (_, Payload::Markup) => Ok(Some(
+                "the file is an XML or HTML document, from which no guest can boot. If you want the disk that it describes, upload that"
+                    .to_owned(),
             )),
+            (_, Payload::Packed(packing)) => {
+                let problem = self.about_archive(*compression, packing);
+                let is_seen = compression.is_none() || is_unpacked;
+ if packing.becomes_folder() && is_seen && self.datastore.downloads_to_file() { Err(problem) } else { Ok(Some(problem)) }
+            }
+            (_, Payload::Damaged(complaint)) => {
+                let problem = format!("the file cannot be unpacked ({complaint}). Download it again");
+                if is_unpacked { Err(problem) } else { Ok(Some(problem)) }
+            }
             _ if !self.datastore.has_known_driver() => Ok(None),
-            (Some(packing), _) if !self.datastore.decompresses() => Err(format!(
-                "the file is {}, and the datastore {datastore} unpacks nothing. {}",
+            (Some(packing), _) if !self.datastore.decompresses() => Ok(Some(format!(
+                "the file is {}, and the datastore {datastore} unpacks nothing, so no guest can boot from it. {}",
                 packing.description,
                 self.advice_to_unpack(packing)
-            )),
+            ))),
             (_, Payload::Unmeasurable(complaint)) => {
                 Err(convert(&format!("OpenNebula cannot import this kind of disk: it reads only the first 64 KiB for the size, which are too few ({complaint})")))
             }
             (_, Payload::Foreign { .. }) if self.datastore.converts(self.image_type) => Ok(None),
             (_, Payload::Foreign { format, is_writable }) => {
                 let problem = format!("the datastore {datastore} does not convert the format {format}");
-                if *is_writable && self.datastore.transfers_any_format() {
-                    Ok(Some(convert(&format!("{problem}, and OpenNebula fully supports only raw and qcow2"))))
+                let consequence = if *is_writable && self.datastore.transfers_any_format() {
+                    "and OpenNebula fully supports only raw and qcow2"
                 } else {
-                    Err(convert(&format!("{problem}, so no guest could use the disk")))
-                }
+                    "so no guest could use the disk"
+                };
+                Ok(Some(convert(&format!("{problem}, {consequence}"))))
             }
             (_, Payload::Qcow2 { virtual_bytes }) => self.check_capacity(*virtual_bytes).map(|()| None),
             (None, Payload::Raw) => self.check_capacity(self.size).map(|()| None),
@@ -126,6 +130,23 @@ impl Upload<'_> {
             )),
             _ => Ok(()),
         }
+    }
+
+    fn about_archive(&self, compression: Option<&Packing>, archive: &Packing) -> String {
+        let Some(outer) = compression else {
+            return format!(
+                "the file is {}, so no guest can boot from it. {}",
+                archive.description,
+                self.advice_to_unpack(archive)
+            );
+        };
+        format!(
+            "the file is {}, and its content is {}, so no guest can boot from it. Unpack it with `{} && {}`, and upload the disk",
+            outer.description,
+            archive.description,
+            command(outer, &self.file_name()),
+            command(archive, &self.unpacked_name())
+        )
     }
 
     fn advice_to_unpack(&self, packing: &Packing) -> String {
@@ -226,6 +247,7 @@ mod tests {
             format: "vmdk".to_owned(),
             is_writable: true,
         };
+        let zstd = || Payload::Packed(Packing::of(b"\x28\xb5\x2f\xfd").unwrap());
         let zip = || Payload::Packed(Packing::of(b"PK\x03\x04").unwrap());
         for (drivers, image_type, compression, payload, expected) in [
             (
@@ -233,7 +255,7 @@ mod tests {
                 "CDROM",
                 &b""[..],
                 vmdk(),
-                "Err(\"the datastore d does not convert",
+                "Ok(Some(\"the datastore d does not convert",
             ),
             (
                 LVM,
@@ -243,6 +265,17 @@ mod tests {
                 "Ok(Some(\"the guest gets the packed bytes",
             ),
             (LVM, "OS", b"", zip(), "`unzip a.img`"),
+            (LOCAL, "DATABLOCK", b"", zip(), "Err(\"the file is a zip archive"),
+            (
+                LOCAL,
+                "DATABLOCK",
+                b"",
+                Payload::Markup,
+                "Ok(Some(\"the file is an XML",
+            ),
+            (LOCAL, "DATABLOCK", b"", zstd(), "Ok(Some("),
+            (LOCAL, "OS", GZIP, Payload::Damaged(String::new()), "Err("),
+            (LVM, "OS", GZIP, Payload::Damaged(String::new()), "Ok(Some("),
             (LVM, "OS", GZIP, Payload::Raw, "`gzip -dk <a.img >a.img.unpacked`"),
             (
                 LOCAL,

@@ -66,6 +66,11 @@ impl Datastore {
         !is_yes(self.attribute("NO_DECOMPRESS")) && self.driver() != "lvm"
     }
 
+    /// Only then does `downloader.sh` unpack an archive. Through a bridge, the file is a stream.
+    pub(super) fn downloads_to_file(&self) -> bool {
+        self.driver() == "fs" && self.attribute("BRIDGE_LIST").is_empty()
+    }
+
     /// Whether it turns a disk of any format into raw or qcow2. `fs` leaves a CD-ROM as it is.
     pub(super) fn converts(&self, image_type: &str) -> bool {
         let may_convert = self.attribute("CONVERT").is_empty() || is_yes(self.attribute("CONVERT"));

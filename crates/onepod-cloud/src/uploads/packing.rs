@@ -22,6 +22,8 @@ const fn packing(magic: &'static [u8], description: &'static str, command: &'sta
     }
 }
 
+const TAR: &str = "a tar archive, such as an OVA";
+const ZIP: &str = "a zip archive";
 const ZSTD: &str = "compressed with zstd";
 
 static PACKINGS: [Packing; 14] = [
@@ -45,12 +47,12 @@ static PACKINGS: [Packing; 14] = [
     packing(b"LZIP\x01", "compressed with lzip", "lzip -dk FILE"),
     // The format has no magic. These are its default properties, and the low bytes of every usual size of the dictionary.
     packing(b"\x5d\0\0", "compressed with lzma", "xz -dk FILE"),
-    packing(b"PK\x03\x04", "a zip archive", "unzip FILE"),
+    packing(b"PK\x03\x04", ZIP, "unzip FILE"),
     packing(b"7z\xbc\xaf\x27\x1c", "a 7-Zip archive", "7z x FILE"),
     packing(b"Rar!\x1a\x07", "a RAR archive", "unrar x FILE"),
     Packing {
         offset: 257,
-        ..packing(b"ustar", "a tar archive, such as an OVA", "tar -xf FILE")
+        ..packing(b"ustar", TAR, "tar -xf FILE")
     },
     packing(
         b"VMA\0\0\0\0\x01",
@@ -63,6 +65,11 @@ impl Packing {
     /// Whether it has a single file, and is no archive.
     pub(super) fn is_compression(&self) -> bool {
         self.description.starts_with("compressed")
+    }
+
+    /// Whether `downloader.sh` turns it into a folder, of which the drivers make no image (`unarchive`).
+    pub(super) fn becomes_folder(&self) -> bool {
+        [TAR, ZIP].contains(&self.description)
     }
 
     pub(super) fn of(head: &[u8]) -> Option<&'static Self> {

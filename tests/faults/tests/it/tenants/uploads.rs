@@ -1,4 +1,5 @@
-//! `onepod upload` either gives a usable disk, or refuses the file before the transfer with a command that prepares it.
+//! `onepod upload` gives a usable disk, or names the command that prepares the file before the transfer. It refuses only a file of
+//! which OpenNebula would make no image.
 
 use support::opennebula::text;
 
@@ -45,10 +46,19 @@ impl Uploader<'_> {
         self.shell(&upload, file)
     }
 
-    /// Runs the command of the refusal in a folder that has only the file.
-    fn follow_advice(&self, file: &str, options: &str, result: &str) -> Result<()> {
-        let refusal = self.refuse(file, &format!("--name new {options}"))?;
-        let command = refusal.split('`').nth(1).with_context(|| refusal.clone())?;
+    /// Returns the warning about a file that becomes a ready image.
+    fn expect_warning(&self, file: &str, options: &str) -> Result<String> {
+        let answer = self.shell(
+            &format!(r#"onepod upload "$0" --name {} {options} 2>&1"#, word(8)),
+            file,
+        )?;
+        expect(&answer, &["warning: ", "ID: "])?;
+        Ok(answer)
+    }
+
+    /// Runs the command of a message in a folder that has only the file.
+    fn follow_advice(&self, message: &str, file: &str, result: &str) -> Result<()> {
+        let command = message.split('`').nth(1).with_context(|| message.to_owned())?;
         self.shell(
             &format!(r#"rm -rf own; mkdir own; cp "$0" own; cd own; {command}"#),
             file,
@@ -95,23 +105,41 @@ fn a_file_gives_a_disk_or_an_early_refusal(bed: &mut TestBed) -> Result<()> {
         ("disk.vhdx.gz", &converting, "disk-converted.qcow2"),
         ("disk.vhd", "", "disk-converted.qcow2"),
         ("disk.qed", "", "disk-converted.qcow2"),
-        ("disk.vmdk", "", "disk-converted.qcow2"),
-        ("stream.vmdk", &packed, "stream-converted.qcow2"),
+        ("disk.tar.xz", "", "disk.raw"),
+        ("disk.zip", "", "disk.qcow2"),
         ("bitmap.qcow2", "", "bitmap-converted.qcow2"),
         ("overlay.qcow2", "", "overlay-converted.qcow2"),
         ("overlay.qcow2.bz2", "", "overlay-converted.qcow2"),
-        ("disk.tar.xz", "", "disk.raw"),
-        ("disk.zip", "", "disk.qcow2"),
+    ] {
+        let refusal = uploader.refuse(file, &format!("--name new {options}"))?;
+        uploader.follow_advice(&refusal, file, result).context(file)?;
+    }
+    for (file, options, result) in [
+        ("disk.vmdk", "", "disk-converted.qcow2"),
+        ("disk.vdi", "", "disk-converted.qcow2"),
+        ("stream.vmdk", &packed, "stream-converted.qcow2"),
+        ("disk.tar.xz", &packed, "disk.raw"),
         ("disk.qcow2.lzma", "", "disk.qcow2"),
         ("disk.raw.gz", &packed, "disk.raw"),
     ] {
-        uploader.follow_advice(file, options, result).context(file)?;
+        let warning = uploader.expect_warning(file, options).context(file)?;
+        uploader.follow_advice(&warning, file, result).context(file)?;
+    }
+    for (file, words) in [
+        ("disk.qcow2.zst", "`zstd -d disk.qcow2.zst`"),
+        ("appliance.ovf", "no guest can boot"),
+    ] {
+        let answer = uploader
+            .expect_warning(file, "--set TYPE=DATABLOCK")
+            .context(file)?;
+        expect(&answer, &[words])?;
+        let id = answer.rsplit("ID: ").next().unwrap_or_default().trim().parse()?;
+        let image = uploader.bed.call("one.image.info", &[Int(id)])?;
+        uploader.shell(&format!(r#"cmp "$0" {}"#, text(&image, "SOURCE")), file)?;
     }
     for (file, options, words) in [
         ("Anna's disk.qcow2", "", "--name='Anna_s disk.qcow2'"),
-        ("disk.qcow2.zst", "", "`zstd -d disk.qcow2.zst`"),
         ("appliance.ova", "", "`tar -xf appliance.ova`"),
-        ("appliance.ovf", "", "no disk"),
         ("damaged.xz", "", "cannot be unpacked"),
         ("huge.qcow2", "", "512000.0 GiB in a guest"),
         ("disk.raw", "-d files", "KERNEL, RAMDISK, CONTEXT"),
