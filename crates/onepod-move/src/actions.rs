@@ -25,6 +25,14 @@ enum Progress {
 
 impl<P: Pod> Move<'_, P> {
     pub(crate) async fn run(&mut self, reply: &Reply) -> Result<Instruction, BoxError> {
+        if let Some(record) = &self.record
+            && record.installation.as_deref() != self.settings.installation_name()
+        {
+            let owner = record.installation.as_deref().unwrap_or("another installation");
+            return fail(format!(
+                "this volume is a copy, and its move belongs to {owner}: run the command there"
+            ));
+        }
         if let Some(action) = self.session.awaited.take()
             && self.receive(action, reply).await? == Progress::Done
         {
@@ -204,6 +212,7 @@ impl<P: Pod> Move<'_, P> {
         if record.id.is_empty() {
             record.id = format::hexadecimal(&rand::random::<[u8; 4]>());
         }
+        record.installation = self.settings.installation_name().map(str::to_owned);
         record.old_machine.clone_from(&self.facts()?.identity);
         record.address = assessment.address.clone().unwrap_or_default();
         record.servers = logins::of_servers(&self.session.logins);

@@ -37,6 +37,8 @@ pub enum Stage {
 pub struct Record {
     /// The old machine keeps it while this move has stopped it.
     pub id: String,
+    /// The namespace and the release. A copy of the volume has the same id, and must not start the old front-end.
+    pub installation: Option<String>,
     pub stage: Stage,
     /// The identity of the old machine.
     pub old_machine: String,

@@ -11,7 +11,7 @@ use crate::connection::wire::encoded_twice::{pools_query, users_query, verdict_q
 
 const WATCH_INTERVAL: Duration = Duration::from_mins(5);
 
-/// Has the status name such text while it lasts. A running front-end writes none, so the watch ends when there is none.
+/// Reports such text in the status, and returns when the database has none. A running front-end writes no new text of that kind.
 pub async fn watch(settings: impl Fn() -> Settings, board: &StatusBoard) {
     while let Database::MySql(server) = settings().database() {
         match is_noticeable(server).await {

@@ -47,6 +47,16 @@ fn a_move_never_replaces_a_newer_disk(bed: &mut TestBed) -> Result<()> {
         &["The cloud runs in the cluster"],
     )?;
     expect_disk("again")?;
+    let in_a_copy = [("OPENNEBULA_INSTALLATION_NAME", "copy/opennebula")];
+    let back = [
+        "sh",
+        "-c",
+        "onepod move back root@old --session copy --first </dev/null",
+    ];
+    plugin
+        .container
+        .exec(&in_a_copy, &back)?
+        .expect_error(1, &["this volume is a copy"])?;
     plugin
         .container
         .exec(&[], &["onepod", "host", "update-onegate"])?
