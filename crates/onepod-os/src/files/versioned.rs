@@ -1,4 +1,4 @@
-//! JSON that outlives the release that wrote it: an object with the version of its format. docs/compatibility.md lists the formats.
+//! JSON that outlives the release that wrote it: an object with the version of its format. docs/maintainers/stored-formats.md lists them.
 
 use std::io;
 use std::path::Path;

@@ -59,7 +59,7 @@ fn the_interfaces_of_the_releases_are_whole() {
 
 #[test]
 fn the_page_on_compatibility_names_every_own_file_table_and_index() {
-    let page = text("docs/compatibility.md");
+    let page = text("docs/maintainers/stored-formats.md");
     for (source, before, prefix) in [
         ("onepod-os/src/paths.rs", "\"var/lib/one/.onepod/", ""),
         ("onepod-database/src/tables.rs", "= \"onepod_", "onepod_"),
@@ -73,7 +73,7 @@ fn the_page_on_compatibility_names_every_own_file_table_and_index() {
             let is_named = ['`', '/']
                 .iter()
                 .any(|end| page.contains(&format!("{name}{end}")));
-            assert!(is_named, "docs/compatibility.md lacks {name}` of {source}");
+            assert!(is_named, "stored-formats.md lacks {name}` of {source}");
         }
     }
 }

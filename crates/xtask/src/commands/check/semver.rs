@@ -1,4 +1,4 @@
-//! Compares the public Rust items of all libraries with those of the last release. docs/compatibility.md has the promise, and what
+//! Compares the public Rust items of all libraries with those of the last release. docs/maintainers/rust-items.md has the promise, and what
 //! cargo-semver-checks does not see.
 //!
 //! The tool gets finished rustdoc JSON. By itself it would skip unpublished crates, and compile the dependencies twice for each crate.
@@ -44,7 +44,7 @@ fn compare(repo: &Repo) -> Result<()> {
         .tee(&repo.log("semver"))?;
     ensure!(
         status.success(),
-        "the comparison with {BASELINE:.7} failed ({status}): see \"Rust items\" in docs/compatibility.md"
+        "the comparison with {BASELINE:.7} failed ({status}): see docs/maintainers/rust-items.md"
     );
     Ok(())
 }
