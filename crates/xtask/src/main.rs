@@ -1,4 +1,4 @@
-//! What developers and CI run: `cargo xtask COMMAND`. One file per command, in `commands/`; the Makefile has a target for each.
+//! What developers and CI run: `cargo xtask COMMAND`. One file per command, in `commands/`; the Makefile has targets for the common ones.
 //!
 //! Nothing else in the workspace depends on this crate, and no image contains it.
 
