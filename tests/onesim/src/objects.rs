@@ -88,11 +88,15 @@ fn owned(kind: ObjectKind, oid: i64, owner: &Owner, name: &str, rest: &str) -> E
     ))
 }
 
-fn permissions(group_use: u8) -> String {
-    format!(
-        "<PERMISSIONS><OWNER_U>1</OWNER_U><OWNER_M>1</OWNER_M><OWNER_A>0</OWNER_A><GROUP_U>{group_use}</GROUP_U>\
-         <GROUP_M>0</GROUP_M><GROUP_A>0</GROUP_A><OTHER_U>0</OTHER_U><OTHER_M>0</OTHER_M><OTHER_A>0</OTHER_A></PERMISSIONS>"
-    )
+/// `mode` is as for chmod, with use, manage and admin in place of read, write and execute.
+fn permissions(mode: u16) -> String {
+    let mut xml = String::new();
+    for (who, digit) in [("OWNER", mode >> 6), ("GROUP", mode >> 3), ("OTHER", mode)] {
+        for (right, bit) in [("U", 4), ("M", 2), ("A", 1)] {
+            xml += &Element::leaf(&format!("{who}_{right}"), u8::from(digit & bit != 0)).render();
+        }
+    }
+    format!("<PERMISSIONS>{xml}</PERMISSIONS>")
 }
 
 fn ids(ids: &[i64]) -> String {
@@ -155,6 +159,12 @@ pub(crate) fn zone() -> Element {
     )
 }
 
+/// A built-in object that everybody may use (`SecurityGroupPool.cc`, `MarketPlacePool.cc`).
+pub(crate) fn public(kind: ObjectKind, oid: i64, owner: &Owner, name: &str) -> Element {
+    let rest = format!("{}<TEMPLATE></TEMPLATE>", permissions(0o744));
+    owned(kind, oid, owner, name, &rest)
+}
+
 /// An object with only a name and an owner.
 pub(crate) fn plain(kind: ObjectKind, oid: i64, owner: &Owner, name: &str) -> Element {
     owned(
@@ -162,7 +172,7 @@ pub(crate) fn plain(kind: ObjectKind, oid: i64, owner: &Owner, name: &str) -> El
         oid,
         owner,
         name,
-        &format!("{}<TEMPLATE></TEMPLATE>", permissions(1)),
+        &format!("{}<TEMPLATE></TEMPLATE>", permissions(0o640)),
     )
 }
 
@@ -178,7 +188,7 @@ pub(crate) fn datastore(oid: i64, owner: &Owner, name: &str, base: &str, templat
         "{}<DS_MAD>{}</DS_MAD><TM_MAD>{}</TM_MAD><BASE_PATH>{}</BASE_PATH><TYPE>{kind}</TYPE><DISK_TYPE>0</DISK_TYPE>\
          <STATE>0</STATE><CLUSTERS><ID>0</ID></CLUSTERS><TOTAL_MB>0</TOTAL_MB><FREE_MB>0</FREE_MB><USED_MB>0</USED_MB>\
          <IMAGES></IMAGES>{}",
-        permissions(1),
+        permissions(0o640),
         cdata(template.get("DS_MAD").unwrap_or("-")),
         cdata(template.get("TM_MAD").unwrap_or_default()),
         cdata(&format!("{base}/{oid}")),
@@ -308,7 +318,7 @@ pub(crate) fn image(
          <DATASTORE_ID>{}</DATASTORE_ID><DATASTORE>{}</DATASTORE><VMS>{vms}</VMS><CLONES></CLONES><APP_CLONES></APP_CLONES>\
          <TEMPLATE>{attribute}</TEMPLATE><SNAPSHOTS></SNAPSHOTS><BACKUP_INCREMENTS></BACKUP_INCREMENTS>\
          <BACKUP_DISK_IDS></BACKUP_DISK_IDS>",
-        permissions(0),
+        permissions(0o600),
         cdata(&source),
         cdata(""),
         cdata("raw"),
@@ -369,7 +379,7 @@ pub(crate) fn network(oid: i64, owner: &Owner, name: &str, ranges: &[AddressRang
          <UPDATING_VMS></UPDATING_VMS><ERROR_VMS></ERROR_VMS><TEMPLATE><BRIDGE>{bridge}</BRIDGE><BRIDGE_TYPE>{linux}</BRIDGE_TYPE>\
          <OUTER_VLAN_ID>{empty}</OUTER_VLAN_ID><PHYDEV>{empty}</PHYDEV><SECURITY_GROUPS>{group}</SECURITY_GROUPS>\
          <VLAN_ID>{empty}</VLAN_ID><VN_MAD>{driver}</VN_MAD></TEMPLATE><AR_POOL>{pool}</AR_POOL>",
-        permissions(1),
+        permissions(0o640),
         linux = cdata("linux"),
         driver = cdata("bridge"),
         group = cdata("0"),
@@ -407,7 +417,7 @@ pub(crate) fn vm(
          <PREV_LCM_STATE>0</PREV_LCM_STATE><RESCHED>0</RESCHED><STIME>{now}</STIME><ETIME>0</ETIME><DEPLOY_ID></DEPLOY_ID>\
          <MONITORING/><SCHED_ACTIONS></SCHED_ACTIONS>{}{}<HISTORY_RECORDS/>\
          <BACKUPS><BACKUP_CONFIG></BACKUP_CONFIG><BACKUP_IDS></BACKUP_IDS></BACKUPS>",
-        permissions(0),
+        permissions(0o600),
         inside.render(),
         outside.render()
     );

@@ -128,7 +128,7 @@ pub(crate) fn pools(
         if is_new(kind.table) {
             let bodies = (0..)
                 .zip(names)
-                .map(|(oid, name)| objects::plain(kind, oid, &owner, name));
+                .map(|(oid, name)| objects::public(kind, oid, &owner, name));
             let bodies: Vec<Element> = bodies.collect();
             fill(kind, &bodies).map_err(failed)?;
         }
