@@ -61,7 +61,7 @@ impl Admitted {
         let is_other = auth::one_key(&paths.one_key())?.is_some_and(|kept| Some(&kept) != settings.one_key());
         if self.decision == Decision::Join && is_other {
             let aside = files::set_aside(&paths.auth_dir(), &["one_key".to_owned()])?;
-            stage.note(&format!(
+            stage.note_event(&format!(
                 "all zones use the master's one_key; moved this cloud's key to {}",
                 aside.display()
             ));

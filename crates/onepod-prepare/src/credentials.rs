@@ -42,7 +42,7 @@ pub(crate) fn prepare(
         Oneadmin::Missing => None,
         Oneadmin::Present => Some("the database has users".to_owned()),
         Oneadmin::Unknown(reason) => {
-            stage.note(&format!(
+            stage.note_event(&format!(
                 "cannot find out whether the database has users ({reason}); assuming that it has, so nothing is moved"
             ));
             Some(format!("the database may have users ({reason})"))
@@ -102,7 +102,7 @@ fn one_auth(
     };
     if kept.is_some_and(|text| !text.trim().is_empty()) {
         let aside = files::set_aside(&paths.auth_dir(), &["one_auth".to_owned()])?;
-        stage.note(&format!(
+        stage.note_event(&format!(
             "{} {fault}; moved to {}",
             path.display(),
             aside.display()
@@ -136,7 +136,7 @@ fn one_key(
     } else if path.exists() {
         // oned would use the empty text as the key.
         let aside = files::set_aside(&paths.auth_dir(), &["one_key".to_owned()])?;
-        stage.note(&format!(
+        stage.note_event(&format!(
             "{} was empty; moved to {}",
             path.display(),
             aside.display()
@@ -234,7 +234,7 @@ pub fn fireedge_key(settings: &Settings, paths: &Paths, stage: &Stage) -> Result
     }
     if kept.is_some() {
         let aside = files::set_aside(&paths.auth_dir(), &["fireedge_key".to_owned()])?;
-        stage.note(&format!(
+        stage.note_event(&format!(
             "FIREEDGE_KEY has changed: users must log in again; the old key was moved to {}",
             aside.display()
         ));
@@ -252,7 +252,7 @@ fn service_files(paths: &Paths, first_start: bool, stage: &Stage) -> Result<(), 
     }
     if first_start && !present.is_empty() {
         let aside = files::set_aside(&directory, &present)?;
-        stage.note(&format!(
+        stage.note_event(&format!(
             "the database has no users yet, and oned refuses its first start while {} exist; moved to {}. If this OpenNebula \
              was in use before, stop here and check DB_BACKEND, DB_HOST and DB_NAME",
             present.join(", "),

@@ -301,7 +301,7 @@ impl OpenDatabase {
             DatabaseError::new(explained(message, cause))
         };
         if let DatabaseState::Incomplete { missing, .. } = &self.state {
-            stage.note(&format!(
+            stage.note_event(&format!(
                 "the first start of OpenNebula on {name} was interrupted (missing: {}). It had begun on an empty database \
                  and there is no object of a user, so the database is emptied and the bootstrap starts again",
                 format::list(missing)

@@ -258,14 +258,14 @@ impl Import<'_> {
         labels::forget(self.paths)?;
         let placed = install_files::place(&files, self.paths)?;
         if let Some(aside) = placed.aside {
-            self.stage.note(&format!(
+            self.stage.note_event(&format!(
                 "files that were on the volume are in {}. Delete that folder once the imported cloud works",
                 aside.display()
             ));
         }
         if is_in_use {
             self.stage
-                .note(&format!("the database that was replaced is in {}", old.display()));
+                .note_event(&format!("the database that was replaced is in {}", old.display()));
         }
         replacement.finish(None, false).await?;
         // A drill must touch no host.

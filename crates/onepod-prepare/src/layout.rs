@@ -18,7 +18,7 @@ pub(crate) async fn create(paths: &Paths, stage: &Stage) -> Result<(), FileError
     create_runtime_directories(paths)?;
     SecretFiles::remove_leftovers(paths)?;
     if clear_stale_lock(paths)? {
-        stage.note(&format!(
+        stage.remark(&format!(
             "removed {}, which a killed oned had left behind",
             paths.lock_file().display()
         ));
@@ -35,7 +35,7 @@ pub async fn create_on_volumes(paths: &Paths, stage: &Stage) -> Result<(), FileE
     }
     for (path, mode) in volume_directories(paths)? {
         if let Some(aside) = files::own_directory(&path, mode)? {
-            stage.note(&format!(
+            stage.note_event(&format!(
                 "{} belonged to root, left by a container runtime for a mount that is gone: moved to {}",
                 path.display(),
                 aside.display()
@@ -128,7 +128,7 @@ pub fn clear_stale_lock(paths: &Paths) -> Result<bool, FileError> {
 pub async fn fill_configuration(paths: &Paths, stage: &Stage) -> Result<(), FileError> {
     let mounts = copy::empty(&paths.etc_one())?;
     for mount in &mounts {
-        stage.note(&format!("{} is mounted and stays as it is", mount.display()));
+        stage.remark(&format!("{} is mounted and stays as it is", mount.display()));
     }
     copy::tree(&paths.pristine_etc(), &paths.etc_one(), &mounts).await?;
     Ok(())

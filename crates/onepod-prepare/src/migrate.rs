@@ -150,7 +150,7 @@ impl Migration<'_> {
             )));
         }
         if failures > 0 {
-            self.stage.note(&format!(
+            self.stage.note_event(&format!(
                 "the migration of {} to {needed} has failed {} and is tried again; the last failure: {last}",
                 self.database,
                 if failures == 1 {
@@ -176,7 +176,7 @@ impl Migration<'_> {
         } else {
             format!("was interrupted by the end of pod {pod}")
         };
-        self.stage.note(&format!(
+        self.stage.note_event(&format!(
             "the migration of {} from {from} to {to} {cause}; restoring {} first",
             self.database,
             interrupted.dump.display()

@@ -80,7 +80,7 @@ fn read_manifest(manifest: &Path, stage: &Stage) -> Result<(Option<String>, Opti
         .map_err(|error| files::failed("read", manifest)(std::io::Error::other(error)))?;
     let old = text.as_deref().and_then(Manifest::parse);
     if text.is_some() && old.is_none() {
-        stage.note(&format!(
+        stage.note_event(&format!(
             "{} is damaged and ignored: everything that differs from this release counts as changed by you",
             manifest.display()
         ));
@@ -332,7 +332,7 @@ fn report(plan: &Plan, directories: &Directories, before: Option<&str>, stage: &
                 "{place}kept as you changed them, although this release changed them too: {names}; compare with {}",
                 directories.image.display()
             )),
-            RemoteKind::Replaced => stage.note(&format!(
+            RemoteKind::Replaced => stage.note_event(&format!(
                 "{place}replaced by this release's: {names}; yours were moved to {}",
                 directories.aside.display()
             )),

@@ -174,7 +174,7 @@ pub(crate) async fn run(
         Decision::Restore(_) => return Err(BackupError::new("no restore was requested")),
     };
     if content == Content::Cloud {
-        stored.notes.iter().for_each(|note| stage.note(note));
+        stored.notes.iter().for_each(|note| stage.note_event(note));
         if state == RequestState::Done {
             tracing::info!(
                 "restore: an earlier start has dealt with this request; another ONEPOD_RESTORE_TOKEN restores again"
@@ -187,7 +187,7 @@ pub(crate) async fn run(
         content == Content::Cloud && request.is_some_and(|request| installation.requests.has(request, state));
     match note {
         Some(note) if is_repeated => tracing::warn!("restore: {name} {note}"),
-        Some(note) => stage.note(&format!("{name} {note}")),
+        Some(note) => stage.note_event(&format!("{name} {note}")),
         None => {}
     }
     decision::settle(&mut installation, &facts, state);
@@ -303,7 +303,7 @@ impl Restoring<'_> {
             result = crate::progress::with_progress("restore: still running", work, || None) => result,
         };
         if let Ok(Attempt::Restored { report, .. }) = &result {
-            report.problems.iter().for_each(|text| stage.note(text));
+            report.problems.iter().for_each(|text| stage.note_event(text));
             // Beside another front-end, a warning can be about its hosts or its files.
             let is_own = matches!(store::is_clone(paths), Ok(false))
                 && plan.backup.name.as_deref() == settings.installation_name();
@@ -311,7 +311,7 @@ impl Restoring<'_> {
                 if is_own {
                     stage.remark_on_restore(text);
                 } else {
-                    stage.note(text);
+                    stage.note_event(text);
                 }
             }
             tracing::info!("restore: backup {} is restored", plan.backup.id);

@@ -33,6 +33,16 @@ pub(crate) type Note<'a> = &'a dyn Fn(&str);
 
 /// Prepares the SSH files. Returns whether a private key was written, which a running agent does not have yet.
 pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<bool, SshError> {
+    prepare_with(settings, paths, note, note)
+}
+
+/// The same, with `event` for what it has changed, and `note` for what it has to leave wrong.
+pub(crate) fn prepare_with(
+    settings: &Settings,
+    paths: &Paths,
+    note: Note<'_>,
+    event: Note<'_>,
+) -> Result<bool, SshError> {
     let directory = paths.ssh_dir();
     let mut given = settings.ssh_key();
     // With the original's key, a clone could stop its virtual machines: oned does that on hosts that are offline too.
@@ -48,12 +58,12 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
     let KeptKeys { mut keys, has_files } = kept_keys(&directory, note)?;
     let mut written = false;
     if let Some(given) = given {
-        written = install(given, &directory, &keys, note)?;
+        written = install(given, &directory, &keys, event)?;
         keys.retain(|kept| kept.file_name() != given.file_name() || kept.identity() == given.identity());
         keys.push(given.clone());
     } else if !has_files {
         let generated = SshKey::generate()?;
-        written = install(&generated, &directory, &keys, note)?;
+        written = install(&generated, &directory, &keys, event)?;
         let path = directory.join(generated.file_name());
         tracing::info!("ssh: generated oneadmin's key {}", path.display());
         keys.push(generated);
@@ -62,10 +72,10 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
         write_public_key(key, &directory)?;
     }
     authorize(&keys, &directory)?;
-    client::update_configuration(settings, paths, note)?;
+    client::update_configuration(settings, paths, event)?;
     client::configure_own_host(settings, paths)?;
     let host_key = server::prepare(given, paths, note)?;
-    client::update_known_hosts(settings, paths, host_key.as_deref(), note)?;
+    client::update_known_hosts(settings, paths, host_key.as_deref(), event)?;
     Ok(written)
 }
 

@@ -475,7 +475,7 @@ impl<'a> Start<'a> {
             .await
             .unwrap_or_default()
         {
-            stage.note(&repair);
+            stage.note_event(&repair);
         }
         if !database.is_bootstrapping() && !matches!(database.state, DatabaseState::Unknown(_)) {
             let grants = async || context_grants::prepare(&database.settings, self.paths).await;
@@ -497,7 +497,8 @@ impl<'a> Start<'a> {
 
     pub(crate) fn ssh(&self, database: &OpenDatabase) -> Result<(), PrepareError> {
         let stage = self.board.stage("ssh");
-        ssh::prepare(&database.settings, self.paths, &|text| stage.note(text))?;
+        let (note, event) = (|text: &str| stage.note(text), |text: &str| stage.note_event(text));
+        ssh::prepare_with(&database.settings, self.paths, &note, &event)?;
         stage.done();
         Ok(())
     }

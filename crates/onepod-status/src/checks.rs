@@ -29,6 +29,10 @@ pub struct ChecksView {
     pub is_text_encoded_twice: bool,
     /// The notes of the start that a successful restore has left.
     pub restore_remarks: BTreeSet<String>,
+    /// The notes that tell of something that the start has done once. The other notes hold until the next start.
+    pub start_events: BTreeSet<String>,
+    /// The notes of the start that need no attention.
+    pub start_remarks: BTreeSet<String>,
     /// The last new revision that could not start, in this pod or in another one.
     pub failed_start: Option<FailedStart>,
     /// Whether that revision has not been rolled back or corrected yet.

@@ -1,6 +1,7 @@
 //! The whole answer of `/status`.
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
@@ -10,8 +11,9 @@ use crate::guests::GuestsView;
 use crate::hosts::HostsView;
 use crate::inventory::InventoryView;
 use crate::ownership::OwnershipView;
+use crate::routing::StandbyView;
 use crate::storage::StorageView;
-use crate::view::Status;
+use crate::view::{Role, Status};
 
 /// New fields of `/status` belong here: [`Status`] is exhaustive, so a new field there would break its users.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -34,6 +36,9 @@ pub struct StatusReport {
     pub hosts: HostsView,
     #[serde(default)]
     pub ownership: OwnershipView,
+    /// Only the active front-end has them, and only while it can read Kubernetes' pods.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub standbys: Vec<StandbyView>,
 }
 
 impl From<Status> for StatusReport {
@@ -48,8 +53,13 @@ impl From<Status> for StatusReport {
 impl StatusBoard {
     pub fn report(&self, status: Status) -> StatusReport {
         let shared = self.lock();
+        let standbys = match status.role {
+            Some(Role::Active) => shared.routing.standbys(Instant::now()),
+            _ => Vec::new(),
+        };
         StatusReport {
             status,
+            standbys,
             storage: shared.storage.clone(),
             inventory: shared.inventory.clone(),
             failed_timers: shared.failed_timers.clone(),

@@ -50,6 +50,27 @@ pub struct PodReport {
     pub has_active_label: bool,
 }
 
+/// Another pod of the active front-end's release.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StandbyView {
+    pub pod: String,
+    pub node: Option<String>,
+    pub state: StandbyState,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum StandbyState {
+    /// The pod of a standby is ready if it can take over.
+    Ready,
+    NodeLost,
+    Absent,
+    #[serde(other)]
+    NotReady,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Routing {
     pub(crate) own_uid: Option<String>,
@@ -151,6 +172,25 @@ impl Routing {
         Some(format!("Kubernetes sends no clients to this pod: {cause}"))
     }
 
+    /// The other pods. Without a fresh report, there are none.
+    pub(crate) fn standbys(&self, now: Instant) -> Vec<StandbyView> {
+        let Some(report) = self.fresh(now) else {
+            return Vec::new();
+        };
+        let others = report.pods.iter().filter(|(name, _)| **name != report.own);
+        let view = |(name, pod): (&String, &Option<PodReport>)| StandbyView {
+            pod: name.clone(),
+            node: pod.as_ref().and_then(|pod| pod.node.clone()),
+            state: match pod.as_ref().map(|pod| pod.route) {
+                Some(Route::Routed) => StandbyState::Ready,
+                Some(Route::Unrouted) => StandbyState::NotReady,
+                Some(Route::NodeLost) => StandbyState::NodeLost,
+                Some(Route::Deleted) | None => StandbyState::Absent,
+            },
+        };
+        others.map(view).collect()
+    }
+
     /// The node of all front-ends, if there are several and they have the same.
     pub(crate) fn only_node(&self, now: Instant) -> Option<String> {
         let pods = self.fresh(now)?.pods.values().flatten();
@@ -172,17 +212,11 @@ impl StatusBoard {
 
     /// Whether Kubernetes has other pods for front-ends, and none of them is ready.
     pub fn lacks_standby(&self) -> bool {
-        let shared = self.lock();
-        let Some(report) = shared.routing.fresh(Instant::now()) else {
-            return false;
-        };
-        let mut others = report
-            .pods
-            .iter()
-            .filter(|(name, _)| **name != report.own)
-            .peekable();
-        others.peek().is_some()
-            && others.all(|(_, pod)| pod.as_ref().is_none_or(|pod| pod.route != Route::Routed))
+        let standbys = self.lock().routing.standbys(Instant::now());
+        !standbys.is_empty()
+            && standbys
+                .iter()
+                .all(|standby| standby.state != StandbyState::Ready)
     }
 
     /// Records that the kubelet has asked for the pod's readiness.

@@ -117,12 +117,29 @@ impl Stage {
         self.waiting(cause);
     }
 
-    /// Records and logs a warning that does not delay the start.
+    /// Records and logs a warning that does not delay the start. The summary has it until the next start.
     pub fn note(&self, text: &str) {
         self.update(|stage| {
             tracing::warn!("{}: {text}", stage.view.name);
             stage.view.notes.push(without_input(text));
         });
+    }
+
+    /// A warning about something that has happened once, such as a file that was moved aside. The summary has it for an hour.
+    pub fn note_event(&self, text: &str) {
+        self.note(text);
+        self.board
+            .update_checks(|checks| _ = checks.start_events.insert(without_input(text)));
+    }
+
+    /// A note that is no warning, and stays out of the summary.
+    pub fn remark(&self, text: &str) {
+        self.update(|stage| {
+            tracing::info!("{}: {text}", stage.view.name);
+            stage.view.notes.push(without_input(text));
+        });
+        self.board
+            .update_checks(|checks| _ = checks.start_remarks.insert(without_input(text)));
     }
 
     /// A note that belongs to a successful restore, and is no problem of the cloud.

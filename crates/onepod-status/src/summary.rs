@@ -28,6 +28,7 @@ pub struct Summary {
     pub findings: Vec<Finding>,
     /// The label and the text for hosts, virtual machines, the last backup and the disks.
     pub facts: [(&'static str, String); 4],
+    is_fact_known: [bool; 4],
 }
 
 impl Summary {
@@ -48,20 +49,40 @@ impl Summary {
             Some((inventory, _)) => describe(inventory),
             None => UNKNOWN.to_owned(),
         };
+        let backup = last_backup(&report.status, report.checks.backup_repository, now);
+        let is_fact_known = [
+            inventory.is_some(),
+            inventory.is_some(),
+            backup != UNKNOWN,
+            inventory.is_some() || !report.storage.volumes.is_empty(),
+        ];
         let facts = [
             ("Hosts", counted(&hosts)),
             (
                 "VMs",
                 counted(&|inventory| vms(inventory, &report.checks.progress)),
             ),
-            (
-                "Last backup",
-                last_backup(&report.status, report.checks.backup_repository, now)
-                    + &unsaved(&report.checks.files),
-            ),
+            ("Last backup", backup + &unsaved(&report.checks.files)),
             ("Free space", free_space(&report.storage, inventory, now)),
         ];
-        Self { findings, facts }
+        Self {
+            findings,
+            facts,
+            is_fact_known,
+        }
+    }
+
+    /// The facts without those that only say "unknown", for which a finding gives the reason.
+    pub fn known_facts(&self) -> impl Iterator<Item = &(&'static str, String)> {
+        let facts = self.facts.iter().zip(self.is_fact_known);
+        facts.filter(|(_, is_known)| *is_known).map(|(fact, _)| fact)
+    }
+
+    /// Whether something needs an operator. What is only unknown or in progress does not.
+    pub fn has_problems(&self) -> bool {
+        self.findings
+            .iter()
+            .any(|finding| finding.severity <= Severity::Warning)
     }
 
     /// Divides the findings into those above the facts, at least one, and those below. `height` gives the lines of a finding.

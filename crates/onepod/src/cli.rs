@@ -13,21 +13,21 @@ use crate::commands::{
     CommandResult, EXIT_USAGE, advice, backup, check, cloud, discover, drill, dump, guard_image, host,
     import, inspect_image, layout, logs, move_in, preflight, print_error, print_verbatim, probe, proxy,
     quiesce, recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh, ssh_key, status,
-    upload, verify, zone,
+    terminal, upload, verify, zone,
 };
 
+mod help;
 mod unread_input;
 
-/// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
+/// Runs OpenNebula's front-end in a container, and lets you inspect and operate it
 #[derive(Debug, Parser)]
 #[command(
     name = "onepod",
     version,
-    about,
     after_help = "\
 The commands run inside the container:
 
-  kubectl opennebula status      # services, and what is wrong
+  kubectl opennebula status      # whether the cloud is all right
   kubectl opennebula logs oned   # its last messages
   kubectl opennebula restart fireedge
   kubectl opennebula host check  # hypervisors and their connections
@@ -136,7 +136,7 @@ Examples:
   onepod probe ready
   docker exec opennebula onepod probe startup --wait")]
     Probe(probe::Args),
-    /// Show services, timers, start stages, database and errors of the running pod
+    /// Show whether the cloud is all right, and what to do if it is not
     Status(status::Args),
     /// Restart a service of the running pod, or run a task or timer now
     Restart(restart::Args),
@@ -294,8 +294,8 @@ Examples:
     },
     /// Add a zone to a federation, repair it, or take it out
     #[command(after_help = "\
-The front-end needs a role: federation.role in the chart, or ONEPOD_ZONE_ROLE. `onepod status` shows the state of the zones. All three
-commands are safe to repeat. The Secret that link prints has oneadmin's password.
+The front-end needs a role: federation.role in the chart, or ONEPOD_ZONE_ROLE. `onepod status` shows the state of the zones. Each
+command is safe to repeat. The Secret that link prints has oneadmin's password.
 
 Exit codes:
    0  done
@@ -428,22 +428,13 @@ const FOR_THE_CHART: [&str; 9] = [
     "route",
 ];
 
-/// The command line. Its help has the commands in two groups, for which clap has no headings.
-fn command() -> clap::Command {
-    let root = Cli::command();
-    let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
-    let groups: (Vec<_>, Vec<_>) = visible.partition(|command| FOR_THE_CHART.contains(&command.get_name()));
-    let [for_the_chart, for_people] = <[_; 2]>::from(groups).map(|group| {
-        let line = |command: &clap::Command| {
-            let about = command.get_about().map(ToString::to_string);
-            format!("  {:<10}{}\n", command.get_name(), about.unwrap_or_default())
-        };
-        group.into_iter().map(line).collect::<String>()
-    });
-    root.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\nCommands for people:\n{for_people}\n\
-         Commands for the image and the chart:\n{for_the_chart}\nOptions:\n{{options}}{{after-help}}"
-    ))
+/// The command line, with its help laid out for `width` columns.
+fn command(plugin: Option<&str>, width: usize) -> clap::Command {
+    help::laid_out(
+        plugin.map_or_else(Cli::command, through_plugin),
+        &FOR_THE_CHART,
+        width,
+    )
 }
 
 /// The command line whose usage and examples begin with the plugin. The chart's commands run in pods that the plugin does not reach.
@@ -455,7 +446,7 @@ fn through_plugin(plugin: &str) -> clap::Command {
         }
         _ => command,
     };
-    adapt(command()).mut_subcommands(adapt).bin_name(plugin)
+    adapt(Cli::command()).mut_subcommands(adapt).bin_name(plugin)
 }
 
 /// Runs the program with the arguments of this process.
@@ -472,8 +463,7 @@ pub fn run() -> ExitCode {
 }
 
 fn parse_and_dispatch() -> ExitCode {
-    match advice::plugin()
-        .map_or_else(command, |plugin| through_plugin(&plugin))
+    match command(advice::plugin().as_deref(), terminal::prose_width())
         .try_get_matches()
         .and_then(|matches| Cli::from_arg_matches(&matches))
     {

@@ -120,7 +120,7 @@ impl Client<'_> {
             return Err(ConnectError::Refused(reason));
         }
         if contents.tables.is_empty() && contents.charsets.are_invalid() {
-            self.stage.note(&format!(
+            self.stage.note_event(&format!(
                 "{} is empty, and its default character set was {}; it is utf8mb4 now",
                 mysql::describe(server),
                 contents.charsets.default.as_deref().unwrap_or_default()

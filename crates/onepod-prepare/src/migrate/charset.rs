@@ -35,7 +35,7 @@ impl Migration<'_> {
             .map_err(|error| MigrateError::Failed(error.describe(server)))?;
             let file = dump::path(self.paths, "utf8mb3", "utf8mb4");
             self.dump(&file).await?;
-            self.stage.note(&format!(
+            self.stage.note_event(&format!(
                 "{} had {found}, and is converted to utf8mb4. {} is a dump from before: remove it when you have checked names \
                  with accents",
                 self.database,

@@ -9,7 +9,7 @@ MigrationRunsLong: {report: {phase: preparing, reasons: ["migrate: running"]}, f
 StartStuck: {report: {phase: preparing, reasons: ["layout: running"]}, finding: "layout: running"}
 StartWarnings:
   report: {started_at: "2027-01-15T08:00:00Z", stages: [{name: ssh, state: done, seconds: 0, notes: [a new key]}]}
-  finding: remarks on ssh
+  finding: "the stage ssh: a new key"
 OperationsInterrupted:
   report: {interrupted: {since: "2027-01-15T07:00:00Z", operations: [{object: VM, id: 7, state: PROLOG}]}}
   finding: was interrupted

@@ -12,15 +12,12 @@ use crate::report::StatusReport;
 use crate::storage::{StorageView, VolumeState};
 use crate::view::{Status, with_line};
 use crate::zones::ZoneState;
-use crate::{DatabaseLock, Phase, Role, ServiceState};
+use crate::{DatabaseLock, Phase, Role, ServiceState, ServiceView};
 
 mod hosts;
 mod ownership;
 mod results;
-
-/// The stages whose notes count, and for how long, as in the alert `OpenNebulaStartWarnings`.
-const WARNING_STAGES: [&str; 5] = ["restore", "database", "migrate", "credentials", "ssh"];
-const START_WARNING_TIME: SignedDuration = SignedDuration::from_hours(1);
+mod start;
 
 /// The limits of the alerts of the same subjects.
 const MAX_ZONE_LAG_SECONDS: u64 = 60;
@@ -53,6 +50,22 @@ pub struct Finding {
     pub severity: Severity,
     /// With the next step.
     pub text: String,
+    /// Replaces a `text` that points to the tables below it.
+    with_cause: Option<String>,
+}
+
+impl Finding {
+    /// The text for a reader who gets no tables. It can quote the output of a service, if the report has that.
+    pub fn standalone_text(&self) -> &str {
+        self.with_cause.as_deref().unwrap_or(&self.text)
+    }
+
+    fn standalone(self, text: Option<String>) -> Self {
+        Self {
+            with_cause: text,
+            ..self
+        }
+    }
 }
 
 impl Severity {
@@ -60,6 +73,7 @@ impl Severity {
         Finding {
             severity: self,
             text: text.into(),
+            with_cause: None,
         }
     }
 
@@ -83,7 +97,7 @@ impl Severity {
 pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now: Timestamp) -> Vec<Finding> {
     let status = &report.status;
     let mut found = ownership::problems(&report.ownership);
-    found.extend(failed_start(report, now));
+    found.extend(start::failure(report, now));
     found.extend(volumes(&report.storage, now));
     found.extend(status.reasons.iter().map(|reason| unready(status, reason)));
     found.extend(
@@ -116,30 +130,10 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
         "cannot work in the pod. The remedy is below.",
     ));
     found.extend(declared(status));
-    found.extend(report.failed_timers.iter().map(|name| {
-        Warning.finding(format!("The last run of the timer {name} has failed. Its error is below; `onepod restart {name}` repeats it."))
-    }));
+    found.extend(report.failed_timers.iter().map(|name| failed_timer(status, name)));
     found.extend(status.node_warning().map(|text| Warning.finding(text)));
-    found.extend(start_warnings(report, now));
+    found.extend(start::warnings(report, now));
     found
-}
-
-/// It outlasts the rollback, which deletes the pod with its log.
-fn failed_start(report: &StatusReport, now: Timestamp) -> Option<Finding> {
-    let failure = report.checks.failed_start.as_ref()?;
-    let age = now.duration_since(failure.time);
-    let cause = with_line(&failure.cause, failure.last_line.as_deref());
-    let text = format!(
-        "A new revision could not start in {} {} ago: {}.",
-        failure.pod,
-        span(age),
-        cause.trim_end_matches('.')
-    );
-    if report.checks.is_update_stuck {
-        Some(Warning.finding(format!("{text} Roll back, or correct the values.")))
-    } else {
-        Notice.when(age < START_WARNING_TIME, text)
-    }
 }
 
 fn volumes(storage: &StorageView, now: Timestamp) -> Vec<Finding> {
@@ -176,16 +170,40 @@ fn unready(status: &Status, reason: &str) -> Finding {
             ))
         }
         // A service's log would only show the effects of the missing database.
-        (Phase::Running, Some(service)) if !lacks_database => {
-            Critical.finding(format!("{short}. Run `onepod logs {}`.", service.name))
-        }
+        (Phase::Running, Some(service)) if !lacks_database => Critical
+            .finding(format!("{short}. Run `onepod logs {}`.", service.name))
+            .standalone(service_with_cause(service)),
         // The tables of the stages and of the services have the whole text.
-        (Phase::Preparing, _) | (_, Some(_)) if short != reason => {
-            Critical.finding(format!("{short}. The rest is below."))
-        }
+        (Phase::Preparing, _) | (_, Some(_)) if short != reason => Critical
+            .finding(format!("{short}. The rest is below."))
+            .standalone(Some(reason.to_owned())),
         // The other reasons are onepod's own messages, which say what the front-end waits for.
         _ => Critical.finding(reason),
     }
+}
+
+/// The cause comes last, because everything after "its last line" is the service's own output.
+fn service_with_cause(service: &ServiceView) -> Option<String> {
+    let ServiceView { name, state, .. } = service;
+    let cause = service.cause_with_line()?;
+    Some(format!(
+        "{name}: {} (see `onepod logs {name}`): {cause}",
+        state.name()
+    ))
+}
+
+fn failed_timer(status: &Status, name: &str) -> Finding {
+    let error = status.errors.iter().rfind(|error| error.source == name);
+    let timer = status.timers.iter().find(|timer| timer.name == name);
+    let cause = match error {
+        Some(error) => Some(with_line(&error.text, error.last_line.as_deref())),
+        None => timer.and_then(|timer| timer.last_result.clone()),
+    };
+    let failed = format!("The last run of the timer {name} has failed");
+    let repeat = format!("`onepod restart {name}` repeats it");
+    Warning
+        .finding(format!("{failed}. Its error is below; {repeat}."))
+        .standalone(cause.map(|cause| format!("{failed} ({repeat}): {cause}")))
 }
 
 /// The first clauses of a long reason.
@@ -350,9 +368,8 @@ fn services(status: &Status) -> Vec<Finding> {
         match service.state {
             _ if status.reasons.iter().any(|reason| is_about(reason, name)) => {}
             ServiceState::Unready | ServiceState::Backoff | ServiceState::Failed => {
-                found.push(Critical.finding(format!(
-                    "{name} is failing. Its error is below; also run `onepod logs {name}`."
-                )));
+                let text = format!("{name} is failing. Its error is below; also run `onepod logs {name}`.");
+                found.push(Critical.finding(text).standalone(service_with_cause(service)));
             }
             ServiceState::Waiting
             | ServiceState::Starting
@@ -423,31 +440,4 @@ fn declared(status: &Status) -> Option<Finding> {
         "The cloud is not as declared ({}). Run `onepod cloud plan`.",
         state.name()
     )))
-}
-
-fn start_warnings(report: &StatusReport, now: Timestamp) -> Option<Finding> {
-    let (status, expected) = (&report.status, &report.checks.restore_remarks);
-    if now.duration_since(status.started_at) > START_WARNING_TIME {
-        return None;
-    }
-    // A note may end with the names of Helm values.
-    let is_expected = |note: &str| expected.iter().any(|remark| note.starts_with(remark));
-    let names: Vec<_> = status
-        .stages
-        .iter()
-        .filter(|stage| {
-            WARNING_STAGES.contains(&stage.name.as_str()) && stage.notes.iter().any(|note| !is_expected(note))
-        })
-        .map(|stage| &stage.name)
-        .collect();
-    let text = format!(
-        "The start has left remarks on {}. Read them with the stages below; this line stays for an hour.",
-        list(&names)
-    );
-    Notice.when(!names.is_empty(), text).or_else(|| {
-        Severity::Good.when(
-            !expected.is_empty(),
-            "A backup was restored. The stage restore below has its remarks.",
-        )
-    })
 }

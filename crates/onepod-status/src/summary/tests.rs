@@ -215,7 +215,7 @@ fn a_remark_of_the_start_is_named_by_its_stage() {
         it.status.stages = board.stages();
         it.status.started_at = NOW;
     });
-    assert_only_finding(&summary, "remarks on restore.");
+    assert_only_finding(&summary, "in the stage restore: moved files aside");
 }
 
 #[test]
@@ -258,6 +258,37 @@ fn a_planned_restore_and_a_young_operation_are_no_problems() {
     });
     assert_eq!(summary.findings[0].text, "No problems found.");
     assert_eq!(summary.facts[1].1, "7 running, 1 pending for up to 16s, 1 off");
+}
+
+#[test]
+fn each_warning_of_a_stage_is_a_finding_while_it_holds() {
+    let findings = |started_at: Timestamp, begins: f64| {
+        let summary = summary_after(|it| {
+            let board = StatusBoard::new();
+            let stage = board.stage("render");
+            stage.note("lasting");
+            stage.note_event("once");
+            stage.remark("harmless");
+            let report = board.report(board.status());
+            (it.checks, it.status.stages) = (report.checks, report.status.stages);
+            it.status.timeline = report.status.timeline;
+            it.status.timeline[0].begins = begins;
+            it.status.started_at = started_at;
+        });
+        let notes = summary
+            .findings
+            .iter()
+            .map(|finding| finding.text.rsplit(": ").next().unwrap());
+        (notes.collect::<Vec<_>>().join(" "), summary.has_problems())
+    };
+    let yesterday = NOW - SignedDuration::from_hours(24);
+    assert_eq!(findings(NOW, 0.0), ("lasting once".to_owned(), true));
+    assert_eq!(findings(yesterday, 0.0), ("lasting".to_owned(), false));
+    // A standby that has just taken over.
+    assert_eq!(
+        findings(yesterday, 24.0 * 3600.0),
+        ("lasting once".to_owned(), true)
+    );
 }
 
 #[test]

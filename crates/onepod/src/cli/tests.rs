@@ -10,7 +10,7 @@ use super::*;
 mod pasted;
 
 fn command() -> Command {
-    super::command().term_width(100).version("0.0.0")
+    super::command(None, 100).version("0.0.0")
 }
 
 #[test]
@@ -41,6 +41,26 @@ fn every_command_documents_examples_and_exit_codes() {
         {
             assert!(argument.get_help().is_some(), "{name}: {argument} has no help");
         }
+    }
+}
+
+#[test]
+fn the_help_fits_its_terminal_except_for_examples() {
+    fn check(command: &mut Command, width: usize) {
+        let help = command.render_help().to_string();
+        let text = help.split("\nExamples:\n").next().unwrap();
+        let is_pasted = |line: &str| line.starts_with("Usage: ") || line.starts_with("  kubectl ");
+        for line in text.lines().filter(|line| !is_pasted(line)) {
+            assert!(line.chars().count() <= width, "{width}: {line}");
+        }
+        command
+            .get_subcommands_mut()
+            .for_each(|command| check(command, width));
+    }
+    for (plugin, width) in [(None, 60), (Some("kubectl opennebula"), 80), (None, 100)] {
+        let mut command = super::command(plugin, width);
+        command.build();
+        check(&mut command, width);
     }
 }
 
@@ -85,7 +105,7 @@ fn the_reference_is_current() {
         }
         text
     }
-    let mut command = command().term_width(140);
+    let mut command = super::command(None, 140).version("0.0.0");
     command.build();
     let page = format!(
         "<!-- Made from crates/onepod/src/cli.rs by its tests: UPDATE=1 cargo test -p onepod --lib reference -->\n# Command line\n{}",

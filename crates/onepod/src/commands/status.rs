@@ -1,5 +1,5 @@
-//! `onepod status`: shows the state of the running pod as tables or JSON, once or repeatedly. `--credentials` prints oneadmin's
-//! password instead.
+//! `onepod status`: shows the state of the running pod as one screen, as tables or as JSON, once or repeatedly. `--credentials`
+//! prints oneadmin's password instead.
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -12,13 +12,19 @@ use onepod_os::http::{self, HttpError};
 use onepod_os::paths::Paths;
 use onepod_settings::table::LISTEN_ADDRESS;
 use onepod_status::report::StatusReport;
+use onepod_status::summary::Summary;
 
 use super::probe::url;
 use super::terminal::{Screen, View};
 use super::{CommandResult, Failure, advice, body, print_verbatim};
 
 mod credentials;
+mod facts;
+mod screen;
 pub(super) mod tables;
+
+/// As `cloud plan` has for a difference.
+const EXIT_PROBLEMS: u8 = 2;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -29,19 +35,29 @@ const POLL_INTERVAL: Duration = Duration::from_millis(40);
 /// Arguments of `onepod status`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A browser shows the same at http://POD:8080/status. Output is coloured on a terminal only; NO_COLOR turns colours off.
+A terminal gets the summary and whatever is not in order. A pipe gets all tables, as with --all, and a browser gets them at
+http://POD:8080/status. NO_COLOR turns colours off.
 
 Exit codes:
-   0  the pod answered, ready or not (see `onepod probe ready`)
+   0  the pod has answered; with --exit-code, it also has no problem
    1  the pod does not answer, or there is no password yet
+   2  with --exit-code, there is a problem
 
 Examples:
   onepod status
-  onepod status --watch
+  onepod status --all
+  onepod status --exit-code > status.txt
   docker exec opennebula onepod status --credentials
   onepod status --json | jq '.services[] | select(.state != \"ready\")'
   kubectl opennebula status --watch 1")]
+#[expect(clippy::struct_excessive_bools, reason = "flags of the command line")]
 pub(crate) struct Args {
+    /// Also show the services, timers and stages that are in order, and older errors
+    #[arg(long)]
+    pub(crate) all: bool,
+    /// Exit with 2 if there is a problem
+    #[arg(long, conflicts_with = "watch")]
+    pub(crate) exit_code: bool,
     /// Print JSON, on one line
     #[arg(long)]
     pub(crate) json: bool,
@@ -50,7 +66,7 @@ pub(crate) struct Args {
           value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(crate) watch: Option<u64>,
     /// Print only oneadmin's name and password, which no log and no page contains; waits for a first start
-    #[arg(long, conflicts_with_all = ["json", "watch"])]
+    #[arg(long, conflicts_with_all = ["json", "watch", "all", "exit_code"])]
     pub(crate) credentials: bool,
     /// Health address of the pod, used if its control socket cannot be opened
     #[arg(
@@ -67,12 +83,15 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     if let Some(seconds) = args.watch {
         return Ok(watch(&args, paths, Duration::from_secs(seconds)).await);
     }
-    let text = if args.credentials {
-        credentials::after_first_start(paths, args.listen).await?
-    } else {
-        fetch(&args, paths).await?
-    };
-    print_verbatim(&text);
+    if args.credentials {
+        print_verbatim(&credentials::after_first_start(paths, args.listen).await?);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let answer = fetch(&args, paths).await?;
+    print_verbatim(&render(&args, &answer)?);
+    if args.exit_code && Summary::new(&parse(&answer)?, Timestamp::now()).has_problems() {
+        return Ok(ExitCode::from(EXIT_PROBLEMS));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -82,7 +101,7 @@ async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
     let mut code = ExitCode::FAILURE;
     let mut ended = std::pin::pin!(tokio::signal::ctrl_c());
     loop {
-        let text = match fetch(args, paths).await {
+        let text = match fetch(args, paths).await.and_then(|answer| render(args, &answer)) {
             Ok(text) => {
                 code = ExitCode::SUCCESS;
                 text
@@ -101,24 +120,36 @@ async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
     code
 }
 
+/// The pod's answer, in JSON.
 async fn fetch(args: &Args, paths: &Paths) -> Result<String, Failure> {
     let started = Instant::now();
     loop {
-        let text = request(args, paths).await?;
-        let report = serde_json::from_str::<StatusReport>(&text);
-        let is_reading = report
-            .as_ref()
-            .is_ok_and(|report| report.status.ready && report.inventory.is_reading);
-        if is_reading && started.elapsed() < INVENTORY_TIMEOUT {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        } else if args.json {
-            return Ok(text + "\n");
-        } else {
-            let mut report = report.explain(|error| format!("cannot parse the pod's answer: {error}"))?;
-            onepod_health::helm_values::add_to(&mut report.status);
-            return Ok(tables::all(&report, Timestamp::now(), View::of_stdout()));
+        let answer = request(args, paths).await?;
+        let is_reading =
+            parse(&answer).is_ok_and(|report| report.status.ready && report.inventory.is_reading);
+        if !is_reading || started.elapsed() >= INVENTORY_TIMEOUT {
+            return Ok(answer);
         }
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
+}
+
+fn parse(answer: &str) -> Result<StatusReport, Failure> {
+    Ok(serde_json::from_str(answer).explain(|error| format!("cannot parse the pod's answer: {error}"))?)
+}
+
+fn render(args: &Args, answer: &str) -> Result<String, Failure> {
+    if args.json {
+        return Ok(format!("{answer}\n"));
+    }
+    let mut report = parse(answer)?;
+    onepod_health::helm_values::add_to(&mut report.status);
+    let view = View::of_stdout();
+    Ok(if view.is_terminal() && !args.all {
+        screen::render(&report, Timestamp::now(), view)
+    } else {
+        tables::all(&report, Timestamp::now(), view)
+    })
 }
 
 async fn request(args: &Args, paths: &Paths) -> Result<String, Failure> {

@@ -112,10 +112,13 @@ impl<const N: usize> Table<N> {
             *dropped = 0;
         }
         let indent = padded(widths);
-        // On an even narrower terminal, the terminal itself wraps the lines.
-        let room = view
+        if let Some(width) = view
             .width
-            .map_or(usize::MAX, |width| width.saturating_sub(indent).max(8));
+            .filter(|width| indent + last.min(MIN_LAST_WIDTH) > *width)
+        {
+            return rows.map(|row| stacked(row, width, view)).collect();
+        }
+        let room = view.width.map_or(usize::MAX, |width| width - indent);
         let mut out = String::new();
         for row in rows {
             let mut line = String::new();
@@ -135,6 +138,30 @@ impl<const N: usize> Table<N> {
     }
 }
 
+/// A row whose columns do not fit side by side, for example with a long path: the last one gets lines of its own.
+fn stacked(row: &[Cell], width: usize, view: View) -> String {
+    let Some((last, leading)) = row.split_last() else {
+        return String::new();
+    };
+    let names: Vec<&str> = leading.iter().map(|cell| cell.text.as_str()).collect();
+    let room = width.saturating_sub(COLUMN_GAP).max(1);
+    let colour = leading.first().map_or(Colour::Plain, |cell| cell.colour);
+    let mut out = String::new();
+    for line in wrap(&names.join(", "), room)
+        .iter()
+        .filter(|line| !line.is_empty())
+    {
+        out += &paint(line, colour, view);
+        out.push('\n');
+    }
+    for line in wrap(&advice::for_reader(&last.text), room) {
+        out += &" ".repeat(COLUMN_GAP);
+        out += &paint(&line, last.colour, view);
+        out.push('\n');
+    }
+    out
+}
+
 fn length(text: &str) -> usize {
     text.chars().count()
 }
@@ -142,7 +169,7 @@ fn length(text: &str) -> usize {
 /// Wraps text at spaces, and inside words that are longer than a line. Returns at least one line.
 ///
 /// A command between backticks stays whole, because a line feed would end it when it is pasted. The terminal wraps a longer one.
-pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = String::new();
     for mut word in words(text) {
@@ -221,6 +248,22 @@ mod tests {
         oned  180 MiB  -
         x     -        address already in use by
                        another process
+        ");
+    }
+
+    #[test]
+    fn a_long_name_puts_the_last_column_below() {
+        let mut table = Table::new(["NAME", "ID", "PROBLEM"], &[]);
+        table.push([
+            cell("a-name-that-leaves-no-room"),
+            cell("7"),
+            cell("its file is missing"),
+        ]);
+        insta::assert_snapshot!(table.render(view(36)), @r"
+        NAME, ID
+          PROBLEM
+        a-name-that-leaves-no-room, 7
+          its file is missing
         ");
     }
 

@@ -7,6 +7,14 @@ use rustix::termios::tcgetwinsize;
 
 use onepod_os::log::visible::visible;
 
+/// Longer lines of prose are hard to follow.
+const READABLE_WIDTH: usize = 100;
+
+/// The width for prose on standard output, also if that is no terminal.
+pub(crate) fn prose_width() -> usize {
+    View::of_stdout().readable().width.unwrap_or(READABLE_WIDTH)
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct View {
     /// In columns; `None` without a limit.
@@ -30,6 +38,18 @@ impl View {
         Self {
             width: Some(size().1),
             colour: !set("NO_COLOR") && !dumb,
+        }
+    }
+
+    pub(super) fn is_terminal(self) -> bool {
+        self.width.is_some()
+    }
+
+    /// The same view, but not wider than is easy to read.
+    pub(super) fn readable(self) -> Self {
+        Self {
+            width: self.width.map(|width| width.min(READABLE_WIDTH)),
+            ..self
         }
     }
 }

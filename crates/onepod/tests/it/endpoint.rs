@@ -191,7 +191,7 @@ fn on_a_terminal(pod: &Pod, verb: &str, variables: &[(&str, &str)], output: &str
 fn on_a_terminal_status_has_colours_and_is_watched_in_its_place() {
     let mut pod = Services::new().good("a", "essential = true").ready();
     for (variables, colours) in [(&[][..], true), (&[("NO_COLOR", "1")][..], false)] {
-        let code = on_a_terminal(&pod, "status", variables, "once").wait();
+        let code = on_a_terminal(&pod, "status --all", variables, "once").wait();
         let text = pod.text("once");
         assert_eq!(code, 0, "{text}");
         assert!(text.contains("SERVICE"), "{text:?}");

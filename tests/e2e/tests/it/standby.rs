@@ -61,6 +61,12 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
             release.exec(&["touch", IMAGE])?;
             let chosen = Shell::new(release)?.run("kubectl opennebula exec -- uname -n")?;
             ensure!(chosen.trim() == release.active()?, "the plugin chose {chosen}");
+            until("a ready standby in the status", Duration::from_secs(30), || {
+                expect_words(
+                    &release.exec(&["onepod", "status"])?,
+                    &["Standby: opennebula-", " is ready"],
+                )
+            })?;
             release.check_vm()
         },
     )?;

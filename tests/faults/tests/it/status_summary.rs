@@ -3,6 +3,7 @@
 use crate::prelude::*;
 
 mod faults;
+mod terminal;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 

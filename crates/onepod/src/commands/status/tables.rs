@@ -1,4 +1,4 @@
-//! Renders the tables of `onepod status`.
+//! Renders the tables of `onepod status`, which a pipe and `--all` get.
 
 use std::fmt::Write as _;
 
@@ -9,10 +9,11 @@ use onepod_status::report::StatusReport;
 use onepod_status::storage::StorageView;
 use onepod_status::summary::{Finding, Severity, Summary};
 use onepod_status::view::{Phase, Role, Status, with_line};
-use onepod_status::zones::ZoneState;
-use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
+use onepod_status::zones::{ZoneState, ZoneView};
+use onepod_status::{DatabaseLock, ErrorView, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
 
+use super::facts;
 use crate::commands::advice;
 use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, wrap};
 use crate::commands::terminal::{View, sanitize};
@@ -26,7 +27,7 @@ const SHOWN_FILES: usize = 10;
 pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
     let StatusReport { status, storage, .. } = report;
     let parts = [
-        headline(status, now, view) + &summary(&Summary::new(report, now), view),
+        headline(status, now, view) + &summary(report, now, view),
         services(status, now, view),
         tasks(status, now, view),
         timers(status, now, view),
@@ -40,15 +41,20 @@ pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
         missing_files(report, view),
         unused_image_files(storage, view),
         declared(status, now, view),
-        zones(status, view),
-        errors(status, now, view),
+        zones(&status.zones, view),
+        errors(status.errors.iter(), now, view),
         counts(status, storage, now),
     ];
+    paragraphs(parts)
+}
+
+/// Puts an empty line between the parts that have any text.
+pub(super) fn paragraphs(parts: impl IntoIterator<Item = String>) -> String {
     let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
     parts.join("\n")
 }
 
-fn headline(status: &Status, now: Timestamp, view: View) -> String {
+pub(super) fn headline(status: &Status, now: Timestamp, view: View) -> String {
     let release = status.release.as_deref().unwrap_or("of unknown version");
     let (words, colour) = match (status.phase, status.ready) {
         (Phase::Running, true) if status.quiesced.is_some() => ("ready, but quiesced", Colour::Warn),
@@ -70,23 +76,33 @@ fn headline(status: &Status, now: Timestamp, view: View) -> String {
     )
 }
 
-fn summary(summary: &Summary, view: View) -> String {
-    let lines = |finding: &Finding| {
-        let colour = match finding.severity {
-            Severity::Critical => Colour::Bad,
-            Severity::Warning => Colour::Warn,
-            Severity::Good => Colour::Good,
-            _ => Colour::Busy,
-        };
-        indented(&sanitize(&finding.text), colour, view)
+pub(super) fn finding(severity: Severity, text: &str, view: View) -> String {
+    let colour = match severity {
+        Severity::Critical => Colour::Bad,
+        Severity::Warning => Colour::Warn,
+        Severity::Good => Colour::Good,
+        _ => Colour::Busy,
     };
+    indented(&sanitize(text), colour, view)
+}
+
+pub(super) fn fact(label: &str, text: &str, view: View) -> String {
+    indented(&sanitize(&format!("{label}: {text}")), Colour::Plain, view)
+}
+
+fn summary(report: &StatusReport, now: Timestamp, view: View) -> String {
+    let summary = Summary::new(report, now);
+    let lines = |one: &Finding| finding(one.severity, &one.text, view);
     let (above, below) = summary.split(|finding| lines(finding).lines().count());
     let above: String = above.iter().map(lines).collect();
-    let facts: String = summary
+    let mut facts: String = summary
         .facts
         .iter()
-        .map(|(label, text)| indented(&format!("{label}: {text}"), Colour::Plain, view))
+        .map(|(label, text)| fact(label, text, view))
         .collect();
+    if let Some(standby) = facts::standby(report) {
+        facts += &fact("Standby", &standby, view);
+    }
     if below.is_empty() {
         return above + &facts;
     }
@@ -96,7 +112,7 @@ fn summary(summary: &Summary, view: View) -> String {
     format!("{above}  and {more} more below\n{facts}\n{heading}\n{below}")
 }
 
-fn indented(text: &str, colour: Colour, view: View) -> String {
+pub(super) fn indented(text: &str, colour: Colour, view: View) -> String {
     let width = view
         .width
         .map_or(usize::MAX, |width| width.saturating_sub(2).max(8));
@@ -113,7 +129,7 @@ fn is_task(status: &Status, name: &str) -> bool {
         .any(|unit| unit.name == name && unit.kind == Kind::Task)
 }
 
-fn state(state: ServiceState) -> Cell {
+pub(super) fn state(state: ServiceState) -> Cell {
     let colour = match state {
         ServiceState::Ready | ServiceState::Done => Colour::Good,
         ServiceState::Starting | ServiceState::Running => Colour::Busy,
@@ -284,9 +300,7 @@ fn database(status: &Status, view: View) -> String {
 fn lease(status: &Status, now: Timestamp, view: View) -> String {
     status.lease.as_ref().map_or_else(String::new, |lease| {
         let text = indented(&sanitize(&lease.describe(now)), Colour::Plain, view);
-        let warning = status.node_warning();
-        let warning = warning.map_or_else(String::new, |text| indented(&sanitize(&text), Colour::Warn, view));
-        format!("{}\n{text}{warning}", paint("LEASE", Colour::Head, view))
+        format!("{}\n{text}", paint("LEASE", Colour::Head, view))
     })
 }
 
@@ -336,7 +350,7 @@ fn files(status: &Status, view: View) -> String {
     table.render(view)
 }
 
-fn datastores(status: &Status, view: View) -> String {
+pub(super) fn datastores(status: &Status, view: View) -> String {
     let mut table = Table::new(["UNUSABLE DATASTORES", "ID", "PROBLEM"], &[]);
     for datastore in &status.unusable_datastores {
         table.push([
@@ -348,7 +362,7 @@ fn datastores(status: &Status, view: View) -> String {
     table.render(view)
 }
 
-fn missing_files(report: &StatusReport, view: View) -> String {
+pub(super) fn missing_files(report: &StatusReport, view: View) -> String {
     let missing = &report.checks.files.missing;
     if missing.is_empty() {
         return String::new();
@@ -365,7 +379,7 @@ fn missing_files(report: &StatusReport, view: View) -> String {
 }
 
 /// The largest files first.
-fn unused_image_files(storage: &StorageView, view: View) -> String {
+pub(super) fn unused_image_files(storage: &StorageView, view: View) -> String {
     let mut files: Vec<_> = storage.unused_image_files.iter().collect();
     if files.is_empty() {
         return String::new();
@@ -383,22 +397,38 @@ fn unused_image_files(storage: &StorageView, view: View) -> String {
     table.render(view) + &indented(&advice, Colour::Warn, view)
 }
 
-fn declared(status: &Status, now: Timestamp, view: View) -> String {
-    let Some(declared) = &status.declared else {
-        return String::new();
-    };
-    let colour = |state| match state {
+fn declared_colour(state: DeclaredState) -> Colour {
+    match state {
         DeclaredState::Invalid | DeclaredState::Failed => Colour::Bad,
         DeclaredState::Drifted | DeclaredState::Paused => Colour::Warn,
         DeclaredState::Pending | DeclaredState::Blocked => Colour::Busy,
         DeclaredState::InSync => Colour::Good,
+    }
+}
+
+fn declared(status: &Status, now: Timestamp, view: View) -> String {
+    let Some(declared) = &status.declared else {
+        return String::new();
+    };
+    let state = paint(declared.state.name(), declared_colour(declared.state), view);
+    let age = span(now.duration_since(declared.checked_at));
+    format!(
+        "Declared cloud: {state}, checked {age} ago\n{}",
+        declared_objects(status, view)
+    )
+}
+
+/// The objects that are not as declared, and the warnings about the declaration.
+pub(super) fn declared_objects(status: &Status, view: View) -> String {
+    let Some(declared) = &status.declared else {
+        return String::new();
     };
     let mut table = Table::new(["NOT AS DECLARED", "STATE", "REASON"], &[]);
     for object in &declared.objects {
         let reason = object.reason.as_deref().unwrap_or_default();
         table.push([
             cell(&object.path),
-            coloured(object.state.name(), colour(object.state)),
+            coloured(object.state.name(), declared_colour(object.state)),
             cell(reason),
         ]);
     }
@@ -406,22 +436,16 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
         0 => String::new(),
         count => advice::for_reader(&format!("and {count} more: see `onepod cloud plan`\n")),
     };
-    let state = paint(declared.state.name(), colour(declared.state), view);
-    let age = span(now.duration_since(declared.checked_at));
     let mut warnings = Table::new(["WARNINGS ABOUT THE DECLARED CLOUD"], &[]);
     for warning in &status.declared_warnings {
         warnings.push([cell(warning)]);
     }
-    format!(
-        "Declared cloud: {state}, checked {age} ago\n{}{unlisted}{}",
-        table.render(view),
-        warnings.render(view)
-    )
+    table.render(view) + &unlisted + &warnings.render(view)
 }
 
-fn zones(status: &Status, view: View) -> String {
+pub(super) fn zones<'a>(zones: impl IntoIterator<Item = &'a ZoneView>, view: View) -> String {
     let mut table = Table::new(["ZONE", "STATE", "LAG", "REASON"], &[]);
-    for zone in &status.zones {
+    for zone in zones {
         let colour = match zone.state {
             ZoneState::InSync => Colour::Good,
             ZoneState::Behind => Colour::Busy,
@@ -440,9 +464,14 @@ fn zones(status: &Status, view: View) -> String {
     table.render(view)
 }
 
-fn errors(status: &Status, now: Timestamp, view: View) -> String {
+/// `errors` has the oldest first.
+pub(super) fn errors<'a>(
+    errors: impl DoubleEndedIterator<Item = &'a ErrorView>,
+    now: Timestamp,
+    view: View,
+) -> String {
     let mut table = Table::new(["LAST ERRORS", "SOURCE", "TIMES", "ERROR"], &["TIMES"]);
-    for error in status.errors.iter().rev().take(SHOWN_ERRORS) {
+    for error in errors.rev().take(SHOWN_ERRORS) {
         table.push([
             cell(format!("{} ago", span(now.duration_since(error.time)))),
             cell(&error.source),

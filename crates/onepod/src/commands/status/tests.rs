@@ -1,4 +1,6 @@
-//! Renders a status with every feature, and one of a starting pod.
+//! Renders a status with every feature, one of a starting pod, and a production cloud on a terminal.
+
+use serde_json::{Value, json};
 
 use super::*;
 
@@ -55,15 +57,15 @@ fn renders_a_pod_that_waits_for_its_database() {
 
 #[test]
 fn renders_a_standby() {
-    let json = |role: &str, lease: Option<serde_json::Value>| {
-        serde_json::json!({
+    let json = |role: &str, lease: Option<Value>| {
+        json!({
             "onepod": "0.4.0", "release": "7.0.2", "phase": "standby", "role": role, "lease": lease, "ready": false,
             "reasons": ["takeover: the reason"], "started_at": "2026-11-23T17:02:33Z", "orphans_reaped": 0,
             "log_lines_dropped": 0, "stages": [], "services": []
         })
     };
     let tables = |json| tables(&serde_json::from_value(json).unwrap(), None, false);
-    let lease = serde_json::json!({"pod": "opennebula-0", "since": "2026-11-23T17:00:45Z", "generation": 7});
+    let lease = json!({"pod": "opennebula-0", "since": "2026-11-23T17:00:45Z", "generation": 7});
     insta::assert_snapshot!(tables(json("standby", Some(lease))), @r"
     OpenNebula 7.0.2: standby; onepod 0.4.0, up 12s
       takeover: the reason
@@ -104,4 +106,102 @@ fn many_problems_leave_the_facts_in_the_first_ten_lines() {
         let (_, below) = text.split_once("MORE PROBLEMS").unwrap();
         assert!(below.contains("timer-8"), "{text}");
     }
+}
+
+/// A healthy cloud with a standby, backups and declared objects, in which `changes` replaces fields.
+fn production(changes: &Value) -> StatusReport {
+    let parse = |text| serde_json::from_str::<serde_json::Map<_, _>>(text).unwrap();
+    let mut report = parse(include_str!("../../../tests/data/status.json"));
+    report.extend(parse(include_str!("../../../tests/data/status-production.json")));
+    report.extend(changes.as_object().unwrap().clone());
+    serde_json::from_value(report.into()).unwrap()
+}
+
+fn on_a_terminal(report: &StatusReport, width: usize) -> String {
+    let view = View {
+        width: Some(width),
+        colour: false,
+    };
+    screen::render(report, NOW.parse().unwrap(), view)
+}
+
+#[test]
+fn a_healthy_cloud_takes_a_dozen_lines() {
+    insta::assert_snapshot!(on_a_terminal(&production(&json!({})), 200));
+}
+
+#[test]
+fn a_failing_service_is_named_once_with_its_cause() {
+    insta::assert_snapshot!(on_a_terminal(&status(), 200));
+}
+
+#[test]
+fn a_start_that_waits_has_its_whole_reason() {
+    let report = serde_json::from_str(include_str!("../../../tests/data/status-preparing.json")).unwrap();
+    insta::assert_snapshot!(on_a_terminal(&report, 200));
+}
+
+#[test]
+fn a_standby_leaves_out_what_it_cannot_know() {
+    let report = production(&json!({
+        "phase": "standby", "role": "standby", "ready": false, "reasons": ["takeover: opennebula-0 is active"], "services": [],
+        "lease": {"pod": "opennebula-0", "since": null, "generation": 7, "different_settings": ["DB_TLS"]},
+        "backup": null, "database": null, "declared": null, "storage": {"volumes": {}, "unused_image_files": {}}, "standbys": []
+    }));
+    insta::assert_snapshot!(on_a_terminal(&report, 200));
+}
+
+#[test]
+fn each_problem_is_on_the_screen_once() {
+    let error = |source, text| json!([{"time": NOW, "source": source, "text": text, "times": 1}]);
+    let long_name = "n".repeat(128);
+    let cases = [
+        (json!({"only_node": "worker-1"}), "worker-1"),
+        (
+            json!({"standbys": [{"pod": "opennebula-1", "state": "absent"}]}),
+            "opennebula-1 does not exist",
+        ),
+        (json!({"standbys": []}), "Standby: unknown"),
+        (
+            json!({"failed_timers": ["backup"], "errors": error("backup", "no space")}),
+            "no space",
+        ),
+        (
+            json!({"errors": error("credentials", "another key")}),
+            "another key",
+        ),
+        (
+            json!({"declared_warnings": ["bob is no longer declared"]}),
+            "bob is no",
+        ),
+        (
+            json!({"zones": [{"name": "lisbon", "state": "diverged", "reason": "run sync"}]}),
+            "run sync",
+        ),
+        (
+            json!({"unusable_datastores": [{"id": 100, "name": long_name, "problem": "not mounted"}]}),
+            "not mounted",
+        ),
+        (
+            json!({"stages": [{"name": "render", "state": "done", "seconds": 0, "notes": ["a typo"]}]}),
+            "a typo",
+        ),
+    ];
+    for (changes, text) in cases {
+        for (terminal, widest) in [(80, 80), (200, 100)] {
+            let screen = on_a_terminal(&production(&changes), terminal);
+            assert_eq!(screen.matches(text).count(), 1, "{text}:\n{screen}");
+            assert!(
+                screen.lines().all(|line| line.chars().count() <= widest),
+                "{screen}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_pipe_has_the_standby_and_no_advice_twice() {
+    let text = tables(&production(&json!({"only_node": "worker-1"})), None, false);
+    assert!(text.contains("  Standby: opennebula-1 is ready\n"), "{text}");
+    assert_eq!(text.matches("all front-ends are on node").count(), 1, "{text}");
 }
