@@ -38,7 +38,7 @@ pub enum Command {
 /// Why a restart failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CommandError {
-    #[error("there is no {0:?}; `onepod status` lists the names")]
+    #[error("there is no {0:?}; `onepod status --all` lists the names")]
     Unknown(String),
     #[error("{name} is {state}")]
     Conflict { name: String, state: String },

@@ -114,7 +114,9 @@ async fn pod_status(socket: &Path) -> Option<Status> {
 
 /// The body of the running pod's response. Its status is 404 for the name of an unknown service.
 fn body(answer: Result<Answer, HttpError>) -> Result<String, Failure> {
-    let answer = answer.explain(|error| format!("{error}; is onepod running in this container?"))?;
+    let answer = answer.explain(|error| {
+        format!("{error}; is onepod running in this container? In maintenance mode, it is not")
+    })?;
     match answer.status {
         200 => Ok(answer.body),
         404 => Err(usage(answer.body.trim_end())),

@@ -30,7 +30,7 @@ Examples:
   onepod logs --follow --lines 0
   kubectl opennebula logs -n 20 fireedge")]
 pub(crate) struct Args {
-    /// Service, task or timer as in `onepod status`, or `onepod` for its own messages [default: all]
+    /// Service, task or timer as in `onepod status --all`, or `onepod` for its own messages [default: all]
     pub(crate) name: Option<String>,
     /// Print new records until Ctrl-C
     #[arg(short, long)]

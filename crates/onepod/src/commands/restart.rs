@@ -34,7 +34,7 @@ Examples:
   onepod restart --timeout 300 oned
   kubectl opennebula restart oneflow")]
 pub(crate) struct Args {
-    /// Service, task or timer as in `onepod status`
+    /// Service, task or timer as in `onepod status --all`
     name: String,
     /// Longest wait until it is ready, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 120)]
@@ -65,7 +65,7 @@ pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Resul
     // The reply comes when the work is done, so its absence does not mean that the pod hangs.
     if matches!(answer, Err(HttpError::Timeout { .. })) && pod_status(&socket).await.is_some() {
         return Err(format!(
-            "{name}: not done after {} s. The pod continues, and `onepod status` shows the result",
+            "{name}: not done after {} s. The pod continues, and `onepod status --all` shows the result",
             limit.as_secs()
         )
         .into());

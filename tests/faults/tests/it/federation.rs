@@ -477,7 +477,7 @@ fn kills(bed: &mut TestBed) -> Result<()> {
 }
 
 /// Users that reach the master's database without a record in its log are found and copied. The test also prints how long a new
-/// user takes to reach the slave, which docs/federation.md reports.
+/// user takes to reach the slave, which docs/federation-reference.md reports.
 #[fault(with_zones)]
 fn lost_changes(bed: &mut TestBed) -> Result<()> {
     let (mut main, edge) = master_and_slave(bed)?;
