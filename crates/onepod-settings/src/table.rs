@@ -146,7 +146,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "DB_MONITORING_INDEXES",
         helm_values: &["extraEnv"],
         default: "yes",
-        description: "Whether onepod adds indexes to the tables of virtual machines, accounting and monitoring, so that OpenNebula need not read their whole past. With no, it drops these indexes.",
+        description: "Whether onepod adds indexes to the tables of virtual machines, accounting and monitoring, so that OpenNebula's queries need not scan all old rows. With no, it drops these indexes.",
         form: Form::Plain,
     },
     Setting {
@@ -213,7 +213,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "OPENNEBULA_SERVICE_URL",
         helm_values: &[],
         default: "none",
-        description: "URL of the API behind the Kubernetes Service. After a migration, changes are refused until the Service leads to this pod, so that a rollback can undo the migration.",
+        description: "URL of the API behind the Kubernetes Service. After a schema migration, the front-end refuses changes until this URL leads to its pod. Until then, a rollback can still undo the migration.",
         form: Form::Plain,
     },
     Setting {
@@ -234,7 +234,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "OPENNEBULA_HYPERVISOR_DRIVERS",
         helm_values: &["hypervisors.drivers"],
         default: "all of the release",
-        description: "Drivers for hypervisors that start, separated by commas: kvm, qemu, lxc. Each one less saves memory and shortens the start. Drivers that ONEPOD_CONFIG has values for start too.",
+        description: "Which hypervisor drivers to start, separated by commas: kvm, qemu, lxc. Leaving one out saves memory and shortens the start. A driver also starts if ONEPOD_CONFIG has values for it.",
         form: Form::Plain,
     },
     Setting {
@@ -276,7 +276,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_OWN_VOLUME",
         helm_values: &["persistence.shared.enabled"],
         default: "no",
-        description: "yes: no other front-end has this /var/lib/one. With ONEPOD_STANDBY, this one then prepares it before it takes over, which saves seconds.",
+        description: "yes: this front-end shares /var/lib/one with no other. With ONEPOD_STANDBY, a standby then prepares its volume in advance, which shortens a takeover by seconds.",
         form: Form::Plain,
     },
     Setting {
@@ -291,14 +291,14 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "STATEFULSET_REVISION",
         helm_values: &[],
         default: "none",
-        description: "Revision of the pod in its StatefulSet. With ONEPOD_STANDBY, /readyz?standbyok then fails until a front-end of this revision has served, or one of another revision is active.",
+        description: "Revision of the pod in its StatefulSet. With ONEPOD_STANDBY, it makes a rolling update wait for the new revision: /readyz?standbyok, which otherwise accepts a standby, fails until a front-end of this revision has served, or one of another revision is active.",
         form: Form::Plain,
     },
     Setting {
         name: "STATEFULSET_UPDATED_FIRST",
         helm_values: &[],
         default: "none",
-        description: "Name of the pod that a rolling update replaces first. With ONEPOD_STANDBY, the other pods repeat a failed start in the same container.",
+        description: "Name of the pod that a rolling update replaces first. With ONEPOD_STANDBY, only this pod exits after a failed start. The other pods retry without exiting, because their CrashLoopBackOff would fail a rollback in Helm 4.",
         form: Form::Plain,
     },
     Setting {
@@ -368,7 +368,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_BACKUP_KEEP",
         helm_values: &["backup.keep"],
         default: "daily=7,weekly=5,monthly=12",
-        description: "How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. All stay for 3 days, manual ones for 90.",
+        description: "How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. Whatever these numbers are, every backup stays for at least 3 days, and a manual one for 90 days.",
         form: Form::Plain,
     },
     Setting {
@@ -417,14 +417,14 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_START_EMPTY",
         helm_values: &["restore.startEmpty"],
         default: "none",
-        description: "Any word, such as yes: an empty database gets a new cloud although volume or repository show that there was one. Each word counts once.",
+        description: "Allows a new cloud in an empty database, although the volume or the backup repository shows that a cloud existed before. Set any word, such as yes. Each word works once, so use another the next time.",
         form: Form::Plain,
     },
     Setting {
         name: "OPENNEBULA_INSTALLATION_NAME",
         helm_values: &[],
         default: "none",
-        description: "Names this installation in its backups and on its hosts, which tells it from copies and from other clouds. The chart gives NAMESPACE/RELEASE.",
+        description: "Name of this installation, recorded in its backups and on its hosts to distinguish it from its copies and from other clouds. The chart sets NAMESPACE/RELEASE.",
         form: Form::Plain,
     },
     Setting {
@@ -541,7 +541,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_ZONE_LINK",
         helm_values: &["federation.existingSecret"],
         default: "none",
-        description: "For a slave: the key link of the Secret that `onepod zone link` prints on the master.",
+        description: "A slave's link to its master. `onepod zone link` on the master prints a Secret, which has this value under the key `link`.",
         form: Form::Secret,
     },
     Setting {
