@@ -76,9 +76,9 @@ impl Images {
 }
 
 /// Prepares test hosts without the other images, and returns their folder.
-pub(crate) fn hypervisors(repo: &Repo) -> Result<PathBuf> {
+pub(crate) fn hypervisors(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
     let _lock = lock(repo)?;
-    hypervisor::prepare(repo, &Origin::choose(repo), None)
+    hypervisor::prepare(repo, origin, None)
 }
 
 /// Builds the images of the cluster, with the vendor's packages where they can be reached.

@@ -83,7 +83,9 @@ impl Hosts {
     }
 
     fn start_many(variable: &str, node: u32, network: u8, count: u8) -> Result<Self> {
-        let prepared = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
+        let prepared = std::env::var_os(variable)
+            .filter(|folder| !folder.is_empty())
+            .with_context(|| format!("{variable} is not set"))?;
         let folder = tempfile::tempdir()?;
         let mut command = Command::new("setpriv");
         command

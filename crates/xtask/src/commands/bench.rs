@@ -35,7 +35,9 @@ pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Resul
     let mut real = Vec::<OsString>::new();
     let mut hypervisors = PathBuf::new();
     if with_packages.repository.is_some() {
-        hypervisors = progress.step("test hosts", || images::hypervisors(with_packages))?;
+        hypervisors = progress.step("test hosts", || {
+            images::hypervisors(with_packages, &images::named_or_simulated(with_packages))
+        })?;
         real = vec![
             "--real-rootfs".into(),
             images::unpacked(&with_packages.optimized(), &mut progress)?

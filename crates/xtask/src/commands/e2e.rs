@@ -90,7 +90,11 @@ impl E2e {
                 requirements::check(repo)?;
                 progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
                 if self.prepare_hypervisors {
-                    progress::say(&images::hypervisors(repo)?.display().to_string());
+                    progress::say(
+                        &images::hypervisors(repo, &images::Origin::choose(repo))?
+                            .display()
+                            .to_string(),
+                    );
                     return Ok(ExitCode::SUCCESS);
                 }
                 let images =

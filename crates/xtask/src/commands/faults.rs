@@ -85,10 +85,10 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         .chain(Missing::packages(&PACKAGES))
         .chain(federation.or(grpc))
         .collect();
-    let hypervisors = if rootfs.join(SIMULATOR).is_dir() {
-        PathBuf::new()
-    } else {
-        images::hypervisors(repo)?
+    // The faults of backups need no hosts, and run while the cluster prepares its own.
+    let hypervisors = match part {
+        Part::Backups => PathBuf::new(),
+        _ => images::hypervisors(repo, &images::named_or_simulated(repo))?,
     };
     let mysql = MYSQL.path(repo);
     let (log, only) = match part {
