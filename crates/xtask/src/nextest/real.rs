@@ -93,6 +93,7 @@ const FAULTS: &str = "\
     | test(=cache::a_machine_is_read_once_and_never_stale) \
     | test(=cache::changes_of_a_login_count_at_the_next_call) \
     | test(=declared::downloads::failures_are_repeated) \
+    | test(=declared::guests::a_dollar_in_a_context_changes_nothing_silently) \
     | test(=declared::guests::a_private_security_group) \
     | test(=declared::guests::a_tightened_network) \
     | test(=declared::guests::units_and_numbers) \

@@ -160,3 +160,50 @@ fn ipv6_beside_ipv4(bed: &mut TestBed) -> Result<()> {
     ensure!(!output.contains("no effect"), "unexpected `no effect`: {output}");
     Ok(())
 }
+
+/// oned takes each `$word` in a context for an attribute of the guest.
+#[fault]
+fn a_dollar_in_a_context_changes_nothing_silently(bed: &mut TestBed) -> Result<()> {
+    let (front_end, _) = start(bed)?;
+    let password = format!("{}${}", word(10), word(10));
+    password
+        .split('$')
+        .for_each(|part| bed.secrets.add("desktop", part));
+    write(bed, "secrets/logins/desktop", &password)?;
+    let template = |context: &str| {
+        format!("cloud: {{templates: {{desktop: {{CPU: 1, MEMORY: 64, CONTEXT: {{{context}}}}}}}}}")
+    };
+
+    let secret = "PASSWORD: {secretKeyRef: {name: logins, key: desktop}}";
+    expect(
+        &by_hand(bed, &front_end, "apply", &template(secret), 1)?.output,
+        &["PASSWORD_BASE64"],
+    )?;
+    ensure!(id(bed, "template", "desktop").is_err(), "the template exists");
+
+    let script = "SET_HOSTNAME: $NAME, START_SCRIPT: 'cp $f /saved', ESCAPED: 'a\\$b'";
+    let output = apply(bed, &front_end, &template(script))?;
+    expect(
+        &output,
+        &["has $f, which OpenNebula removes", "START_SCRIPT_BASE64"],
+    )?;
+    ensure!(
+        !output.contains("$NAME") && !output.contains("ESCAPED_BASE64"),
+        "{output}"
+    );
+    if !bed.has_real_packages_for("the variables of a context") {
+        return Ok(());
+    }
+    let on_hold = [
+        Int(id(bed, "template", "desktop")?),
+        Text("guest"),
+        Bool(true),
+        Text(""),
+        Bool(false),
+    ];
+    let vm = bed.call("one.template.instantiate", &on_hold)?.parse()?;
+    let guest = bed.call("one.vm.info", &[Int(vm)])?;
+    let context = ["SET_HOSTNAME", "START_SCRIPT", "ESCAPED"].map(|name| texts(&guest, name).concat());
+    ensure!(context == ["guest", "cp  /saved", "a\\$b"], "{context:?}");
+    Ok(())
+}
