@@ -41,16 +41,6 @@ impl Line {
     }
 }
 
-impl Table {
-    /// The ratio of the second line to the first.
-    pub(crate) fn second_ratio(&self) -> f64 {
-        match &self.lines[..] {
-            [first, second, ..] => second.figure / first.figure,
-            _ => f64::NAN,
-        }
-    }
-}
-
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "### {}\n", self.title)?;

@@ -14,13 +14,16 @@ use support::wait::{pause, until_every};
 
 use super::Bench;
 use super::cloud::{self, Cloud};
-use super::front_end::{Args, FrontEnd, Setup, figure};
+use super::front_end::{Args, Figures, FrontEnd, Setup, figure};
 use super::pair::{Turns, take_turns};
 use crate::load::{self, CLIENTS};
-use crate::table::{Line, Table, print};
+use crate::stats::{geometric_mean, median};
+use crate::table::{Line, Table, format_figure, print};
 
 const VMS: u32 = 1000;
-const ROUNDS: usize = 31;
+/// Each run has new clouds and processes. Two runs differ more than the rounds of one.
+const RUNS: usize = 5;
+const ROUNDS: usize = 15;
 /// Virtual machines that a round instantiates, deploys and terminates.
 const NEW_VMS: u32 = 10;
 /// Longer than the proxy keeps an answer in its cache.
@@ -103,41 +106,57 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         print("bench: skips the tenant's calls, which need ONE_REPOSITORY");
         return Ok(Vec::new());
     };
-    let figures = take_turns("calls", rootfs, bench, &TASKS.map(|task| task.title), ROUNDS)?;
-    let tables = TASKS.map(|task| Table {
-        title: format!("A tenant's calls: {}", task.title),
-        method: task.method.to_owned(),
-        unit: "1/s",
-        goal: Some("≥ 0.95 ×".to_owned()),
-        lines: Setup::lines(&figures, task.title),
-    });
-    Ok([summary(&tables)?].into_iter().chain(tables).collect())
+    let mut runs = Vec::new();
+    for number in 1..=RUNS {
+        print(&format!("bench: calls: run {number} of {RUNS}"));
+        runs.push(take_turns(
+            "calls",
+            rootfs,
+            bench,
+            &TASKS.map(|task| task.title),
+            ROUNDS,
+        )?);
+    }
+    Ok(vec![table(&runs)])
 }
 
-fn summary(tables: &[Table]) -> Result<Table> {
-    let ratios: Vec<_> = tables.iter().map(Table::second_ratio).collect();
-    let mean =
-        (ratios.iter().map(|ratio| ratio.ln()).sum::<f64>() / f64::from(u32::try_from(ratios.len())?)).exp();
-    let worst = ratios
-        .iter()
-        .zip(&TASKS)
-        .min_by(|(one, _), (other, _)| one.total_cmp(other));
-    let (worst_ratio, worst_task) = worst.context("no tasks")?;
-    Ok(Table {
+fn table(runs: &[Figures]) -> Table {
+    let speed = |run: &Figures, setup: Setup, task: &Task| {
+        run.get(&setup.figure_name(task.title))
+            .map_or(f64::NAN, |sample| median(sample))
+    };
+    let ratio = |run: &Figures, task: &Task| speed(run, Setup::Onepod, task) / speed(run, Setup::Plain, task);
+    let line = |title: &str, of_run: &dyn Fn(&Figures) -> f64| {
+        Line::of_sample(title, Some(&runs.iter().map(of_run).collect()))
+    };
+    let mut lines = vec![
+        Line::new("plain oned", 1.0, ""),
+        line("onepod, geometric mean", &|run| {
+            geometric_mean(&TASKS.map(|task| ratio(run, &task)))
+        }),
+    ];
+    for task in &TASKS {
+        let mut of_task = line(task.title, &|run| ratio(run, task));
+        let plain: Vec<f64> = runs.iter().map(|run| speed(run, Setup::Plain, task)).collect();
+        of_task.remark = format!(
+            "{}. {} Plain oned: {} a second.",
+            of_task.remark,
+            task.method,
+            format_figure(median(&plain))
+        );
+        lines.push(of_task);
+    }
+    Table {
         title: "A tenant's calls".to_owned(),
         method: format!(
             "Real OpenNebula with dummy drivers. An ordinary user with quotas owns {VMS} running virtual machines. onepod has the \
              chart's defaults, with TLS to the database; plain oned has no TLS. MariaDB's files are in memory, and all share the same \
-             cores. Each of the next tables has the median and the range of {ROUNDS} turns."
+             cores. A run compares the medians of {ROUNDS} turns, and a line has the median and the range of {RUNS} runs."
         ),
         unit: "speed",
-        goal: Some("a mean of ≥ 1.15 ×".to_owned()),
-        lines: vec![
-            Line::new("plain oned", 1.0, ""),
-            Line::new("onepod, geometric mean", mean, ""),
-            Line::new("onepod, worst call", *worst_ratio, worst_task.title),
-        ],
-    })
+        goal: Some("each call ≥ 0.95 ×, and a mean of ≥ 1.15 ×".to_owned()),
+        lines,
+    }
 }
 
 /// Runs in the namespaces of one setup, and records figures.
