@@ -100,11 +100,13 @@ impl LeaseNotifier {
             return;
         }
         let text = format!("cannot renew the lease of {}: {cause}", self.database);
+        // The summary of the status has room for one clause.
+        let cause_first = format!("{cause}; cannot renew the lease of {}", self.database);
         tracing::warn!("database: {text}; trying again");
         if self.cause.replace(cause).is_none() {
             self.board.error("database", &text);
         }
-        self.board.lose_database(&text);
+        self.board.lose_database(&cause_first);
     }
 
     pub(super) fn lost(self, reason: String) {

@@ -160,7 +160,7 @@ fn unready(status: &Status, reason: &str) -> Finding {
     match (status.phase, service) {
         (Phase::Standby, _) if status.role == Some(Role::Standby) => Notice.finding(reason),
         (Phase::Running, _) if is_about(reason, DATABASE) => {
-            let cause = short
+            let cause = reason
                 .split("; ")
                 .next()
                 .unwrap_or_default()
@@ -221,14 +221,19 @@ fn shortened(reason: &str) -> &str {
 }
 
 fn database(status: &Status) -> impl Iterator<Item = Finding> {
-    let is_unprotected = status.ready
-        && status
-            .database
-            .as_ref()
-            .is_some_and(|database| database.lock == DatabaseLock::Lost);
+    let unprotected = status
+        .database
+        .as_ref()
+        .filter(|database| status.ready && database.lock == DatabaseLock::Lost);
+    let unprotected = unprotected.map(|database| {
+        let runbook = "See docs/runbooks/OpenNebulaDatabaseUnprotected.md.";
+        Warning
+            .finding(format!("This front-end cannot renew its lease. {runbook}"))
+            .standalone(database.cause.as_ref().map(|cause| format!("{cause}. {runbook}")))
+    });
     let finished = status.growth.as_ref().map_or(0, |growth| growth.finished_vms);
     let found = [
-        Warning.when(is_unprotected, "This front-end cannot renew its lease. See docs/runbooks/OpenNebulaDatabaseUnprotected.md."),
+        unprotected,
         Warning.when(finished > MAX_FINISHED_VMS, format!("The database keeps {finished} finished VMs. See docs/runbooks/OpenNebulaFinishedVmsPileUp.md.")),
     ];
     found.into_iter().flatten()

@@ -91,7 +91,7 @@ impl E2e {
                 progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
                 if self.prepare_hypervisors {
                     progress::say(
-                        &images::hypervisors(repo, &images::Origin::choose(repo))?
+                        &images::hypervisors(repo, &Origin::choose(repo))?
                             .display()
                             .to_string(),
                     );

@@ -22,8 +22,11 @@ pub(crate) fn values() -> Result<Value> {
 pub(crate) fn follow_instructions(release: &mut Release) -> Result<()> {
     release.exec(&["onepod", "cloud", "apply"])?; // as `make up` does before it prints them
     let shell = Shell::new(release)?;
-    let warnings = &release.status()?["declared_warnings"];
-    ensure!(warnings.is_null(), "{warnings}");
+    let status = release.exec(&["onepod", "status"])?;
+    ensure!(
+        !status.contains("WARNINGS") && !status.contains("stage render"),
+        "{status}"
+    );
     let run = |label: &str| {
         let line = INSTRUCTIONS.lines().find_map(|line| line.strip_prefix(label));
         let kubectl = "kubectl --namespace opennebula";

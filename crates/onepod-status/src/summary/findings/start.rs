@@ -27,7 +27,7 @@ pub(super) fn failure(report: &StatusReport, now: Timestamp) -> Option<Finding> 
     if report.checks.is_update_stuck {
         Some(Warning.finding(format!("{text} Roll back, or correct the values.")))
     } else {
-        Notice.when(age < START_WARNING_TIME, text)
+        Warning.when(age < START_WARNING_TIME, text)
     }
 }
 

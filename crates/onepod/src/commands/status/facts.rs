@@ -77,7 +77,7 @@ fn lease(status: &Status, now: Timestamp) -> Option<String> {
 fn database(status: &Status) -> Option<String> {
     let database = status.database.as_ref()?;
     let product = database.version.as_ref().unwrap_or(&database.backend);
-    Some(format!("{product} at {}", database.server))
+    Some(format!("{product}, {}", database.server))
 }
 
 fn backups(status: &Status, now: Timestamp) -> Option<String> {

@@ -3,14 +3,14 @@
 use jiff::{SignedDuration, Timestamp};
 use onepod_os::format::count;
 use onepod_status::report::StatusReport;
-use onepod_status::summary::Summary;
+use onepod_status::summary::{Finding, Summary};
 use onepod_status::view::Status;
 use onepod_status::zones::ZoneState;
 use onepod_status::{ErrorView, ServiceState};
 
 use super::{facts, tables};
 use crate::commands::advice;
-use crate::commands::table::{Colour, Table, cell, coloured, paint, wrap};
+use crate::commands::table::{Colour, Table, cell, paint, wrap};
 use crate::commands::terminal::View;
 
 /// An older error is history, unless a finding still has it.
@@ -57,24 +57,16 @@ fn is_in_order(state: ServiceState) -> bool {
     matches!(state, Ready | Done | Standby | Off | Absent)
 }
 
-/// The database, the services and the tasks that are not in order, unless a finding has their cause.
+/// The services and tasks that are not in order, unless a finding has their cause.
 fn out_of_order(status: &Status, summary: &Summary, view: View) -> String {
     let mut table = Table::new(["NOT IN ORDER", "STATE", "CAUSE"], &[]);
-    if let Some(cause) = status
-        .database
-        .as_ref()
-        .and_then(|database| database.cause.as_ref())
-        && !status.reasons.iter().any(|reason| reason.contains(cause))
-    {
-        table.push([cell(DATABASE), coloured("unavailable", Colour::Bad), cell(cause)]);
-    }
     for unit in status.services.iter().filter(|unit| !is_in_order(unit.state)) {
         let cause = unit.cause_with_line().unwrap_or_default();
         let is_subject = |text: &str| {
             text.strip_prefix(&unit.name)
                 .is_some_and(|rest| rest.starts_with(':'))
         };
-        let mut texts = summary.findings.iter().map(|finding| finding.standalone_text());
+        let mut texts = summary.findings.iter().map(Finding::standalone_text);
         if !texts.any(|text| is_subject(text) && text.contains(&cause)) {
             table.push([cell(&unit.name), tables::state(unit.state), cell(cause)]);
         }

@@ -161,6 +161,10 @@ fn each_problem_is_on_the_screen_once() {
             json!({"standbys": [{"pod": "opennebula-1", "state": "absent"}]}),
             "opennebula-1 does not exist",
         ),
+        (
+            json!({"database": {"backend": "mysql", "server": "db", "class": "current", "lock": "lost", "cause": "refused"}}),
+            "refused",
+        ),
         (json!({"standbys": []}), "Standby: unknown"),
         (
             json!({"failed_timers": ["backup"], "errors": error("backup", "no space")}),

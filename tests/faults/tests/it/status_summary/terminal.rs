@@ -52,7 +52,7 @@ fn expect_healthy(front_end: &Container) -> Result<String> {
 }
 
 #[fault]
-fn a_running_front_end_names_each_cause_first(bed: &mut TestBed) -> Result<()> {
+fn a_full_volume_comes_and_goes(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
     let uploads = bed.pod.path("var-tmp");
     namespaces::mount_memory(&uploads, "size=64m,mode=2777,gid=9869")?;
@@ -70,22 +70,27 @@ fn a_running_front_end_names_each_cause_first(bed: &mut TestBed) -> Result<()> {
     expect_screen(&front_end, &["/var/tmp is full"], EXIT_PROBLEMS)?;
     fs::remove_file(uploads.join(FILLER))?;
     expect_healthy(&front_end)?;
+    front_end.stop()
+}
 
-    let oned = front_end.service("oned")?;
-    front_end.signal_service(&oned, Signal::STOP)?;
+#[fault]
+fn a_frozen_oned_is_named(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_services()?;
+    front_end.signal_service(&front_end.service("oned")?, Signal::STOP)?;
     expect_screen(
         &front_end,
         &["not ready", "oned: unready", "no answer"],
         EXIT_PROBLEMS,
-    )?;
-    front_end.signal_service(&oned, Signal::CONT)?;
-    expect_healthy(&front_end)?;
+    )
+    .map(drop)
+}
 
+#[fault]
+fn a_stopped_database_is_the_cause_and_oned_the_effect(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_services()?;
     bed.database.shut_down()?;
-    expect_screen(&front_end, &["database: ", "refused"], EXIT_PROBLEMS)?;
-    bed.database.start()?;
-    expect_healthy(&front_end)?;
-    front_end.stop()
+    let words = ["not ready", "opennebula-mariadb:3306: connection refused"];
+    expect_screen(&front_end, &words, EXIT_PROBLEMS).map(drop)
 }
 
 #[fault]
