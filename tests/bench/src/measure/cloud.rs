@@ -93,16 +93,28 @@ impl Cloud {
                 &[Text(&name), Text("dummy"), Text("dummy"), Int(-1)],
             )?;
         }
-        // monitord learns of a host a moment after oned has answered.
-        pause(Duration::from_secs(1));
-        for host in self.hosts..hosts {
-            // By TCP, because these come all at once and none may be lost.
-            for (kind, text) in [("SYSTEM_HOST", SYSTEM), ("BEACON_HOST", "1")] {
-                TcpStream::connect(MONITORD)?.write_all(message(kind, host, text)?.as_bytes())?;
-            }
-        }
+        let query = format!(
+            "SELECT oid FROM opennebula.host_pool WHERE oid >= {} AND state <> 2",
+            self.hosts
+        );
         self.hosts = hosts;
-        wait_for(bed, "host_pool WHERE state = 2", hosts)
+        // monitord learns of a host a moment after oned has answered, and drops earlier reports. So a host keeps reporting, as a real one does.
+        until_every(Duration::from_secs(1), "monitored hosts", TIMEOUT, || {
+            let unmonitored = bed.database.query(&query)?;
+            for host in unmonitored.lines() {
+                // By TCP, because these come all at once.
+                for (kind, text) in [("SYSTEM_HOST", SYSTEM), ("BEACON_HOST", "1")] {
+                    TcpStream::connect(MONITORD)?
+                        .write_all(message(kind, host.parse()?, text)?.as_bytes())?;
+                }
+            }
+            ensure!(
+                unmonitored.is_empty(),
+                "{} are missing",
+                unmonitored.lines().count()
+            );
+            Ok(())
+        })
     }
 
     pub(super) fn grow(&mut self, bed: &TestBed, vms: u32) -> Result<()> {
