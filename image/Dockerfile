@@ -12,7 +12,7 @@
 
 # Ubuntu 24.04 as of 2026-05-09 (noble-20260509.1).
 ARG BASE_IMAGE=docker.io/library/ubuntu:24.04@sha256:786a8b558f7be160c6c8c4a54f9a57274f3b4fb1491cf65146521ae77ff1dc54
-ARG RUST_IMAGE=docker.io/library/rust:1.95.0-slim-bookworm@sha256:d7482085ff5b415f84dba5647ae71606650bdef00db7aeb69f4b3d170c3e4082
+ARG RUST_IMAGE=docker.io/library/rust:1.100.0-slim-bookworm@sha256:7c7d4eb4d05b7781187a327809466cfddf29753f6defdc3d19a0e291951b7a37
 ARG ONE_VERSION=7.4.0
 ARG ONE_REPOSITORY=https://downloads.opennebula.io/repo/${ONE_VERSION}/Ubuntu/24.04
 ARG ONE_REPOSITORY_KEY=https://downloads.opennebula.io/repo/repo2.key
@@ -22,15 +22,15 @@ ARG ONE_REPOSITORY_FINGERPRINT=0B2D385C7C9304B11A0367B905A05927906DC27C
 # Debian 12 has an older C library than the base image, so the binary runs on both.
 FROM ${RUST_IMAGE} AS onepod
 # Adds the list of crates to the binary, for scanners.
-RUN cargo install --locked cargo-auditable@0.7.7
+RUN cargo install --locked cargo-auditable@0.7.8
 WORKDIR /src
 COPY .cargo .cargo
 COPY Cargo.toml Cargo.lock ./
 COPY crates crates
 COPY tests tests
-# The variable keeps rustup from fetching the workspace's development components.
+# Without rust-toolchain.toml, cargo takes the image's Rust and fetches no development components.
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
-    RUSTUP_TOOLCHAIN=1.95.0 cargo auditable build --locked --profile image --package onepod \
+    cargo auditable build --locked --profile image --package onepod \
  && cp target/image/onepod /onepod
 
 FROM scratch AS key

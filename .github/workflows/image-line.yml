@@ -99,7 +99,7 @@ jobs:
           persist-credentials: false
       - uses: aquasecurity/setup-trivy@81e514348e19b6112ce2a7e3ecbafe19c1e1f567 # v0.3.1
         with:
-          version: v0.74.0
+          version: v0.77.0
           cache: 'false'
       - name: Scan the image
         run: trivy image --config image/trivy.yaml --exit-code 0 --format json --output trivy.json "$IMAGE@$DIGEST"

@@ -1,7 +1,7 @@
 // The modules whose custom resource definitions the cluster installs. They are not compiled.
 module github.com/pablodelarco/opennebula-kubernetes/cluster/crds
 
-go 1.25.0
+go 1.27.0
 
 require (
 	github.com/mariadb-operator/mariadb-operator v0.38.1

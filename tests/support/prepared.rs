@@ -1,5 +1,4 @@
 //! The build script of tests that need an image or a cluster. Without it they are ignored, and cargo prints what prepares it.
-#![expect(clippy::print_stdout, reason = "cargo reads it")]
 
 fn main() {
     for (variable, cfg) in [

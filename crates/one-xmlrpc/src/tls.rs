@@ -66,10 +66,18 @@ impl From<io::Error> for TlsError {
     }
 }
 
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but it is the provider of kube"
+)]
+fn provider() -> crypto::CryptoProvider {
+    ring::default_provider()
+}
+
 pub(crate) async fn connect(stream: TcpStream, host: &str) -> Result<TlsStream<TcpStream>, TlsError> {
     let file = CertificateDer::pem_file_iter(AUTHORITIES).map_err(TlsError::Authorities)?;
     let verifier = Verifier::new(file.collect::<Result<_, _>>().map_err(TlsError::Authorities)?);
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(Arc::new(provider()))
         .with_safe_default_protocol_versions()
         .map_err(io::Error::other)?
         .dangerous()
@@ -91,7 +99,7 @@ struct Verifier {
 
 impl Verifier {
     fn new(trusted: Vec<CertificateDer<'static>>) -> Self {
-        let algorithms = ring::default_provider().signature_verification_algorithms;
+        let algorithms = provider().signature_verification_algorithms;
         Self { trusted, algorithms }
     }
 }

@@ -90,7 +90,7 @@ pub(crate) fn update(record: &mut Record, known: &Known) -> BTreeSet<i32> {
             Verdict::Differs(kind, reasons) => record.differences.push(Difference {
                 kind,
                 guest: describe(seen.first().filter(|_| kind != DifferenceKind::Missing), vm),
-                expected: vm.map(|vm| vm.guest.place.clone()).unwrap_or_default(),
+                expected: vm.map_or_default(|vm| vm.guest.place.clone()),
                 reasons,
                 objections,
             }),

@@ -47,7 +47,7 @@ pub(crate) struct Unfinished {
 
 impl Unfinished {
     pub(crate) fn of(view: Option<InterruptedView>, resumed: &Resumed) -> Self {
-        let (since, mut operations) = view.map(|view| (view.since, view.operations)).unwrap_or_default();
+        let (since, mut operations) = view.map_or_default(|view| (view.since, view.operations));
         operations.retain(|operation| !resumed.contains(&(since, operation.id)));
         Self { since, operations }
     }

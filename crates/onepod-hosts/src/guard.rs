@@ -113,11 +113,7 @@ fn with_prologue(command: &OsStr, terms: &Terms) -> OsString {
         &[
             (
                 "onepod_runs",
-                &terms
-                    .accepted_runs
-                    .as_ref()
-                    .map(|runs| runs.join(" "))
-                    .unwrap_or_default(),
+                &terms.accepted_runs.as_ref().map_or_default(|runs| runs.join(" ")),
             ),
             (
                 "onepod_agent",

@@ -95,7 +95,7 @@ fn any_file(folder: &Path, paths: &Paths) -> Result<Option<PathBuf>, BoxError> {
         let found = match entry.file_type()?.is_dir() {
             true if entry.file_name() == LOST_AND_FOUND => None,
             true => any_file(&path, paths)?,
-            false => Some(path).filter(|_| !is_of_image),
+            false => (!is_of_image).then_some(path),
         };
         if found.is_some() {
             return Ok(found);

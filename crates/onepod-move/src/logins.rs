@@ -33,8 +33,7 @@ enum Expected {
 pub(crate) fn plan(assessment: &Assessment, old: &str, facts: &Facts) -> Vec<Login> {
     let user = old
         .rsplit_once('@')
-        .map(|(user, _)| format!("{user}@"))
-        .unwrap_or_default();
+        .map_or_default(|(user, _)| format!("{user}@"));
     let login = |peer: &Peer, expected| {
         // A name that the old machine has in /etc/hosts is seldom in the DNS.
         let places = peer

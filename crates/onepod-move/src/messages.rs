@@ -62,7 +62,7 @@ impl<P: Pod> Move<'_, P> {
         let old = &self.order.old;
         match refusal {
             Refusal::NotForMove => "this release is not a part of a move, and is left as it is. Choose a new one with --namespace".to_owned(),
-            Refusal::Unreachable => self.facts().err().map(|error| error.to_string()).unwrap_or_default(),
+            Refusal::Unreachable => self.facts().err().map_or_default(|error| error.to_string()),
             Refusal::AnotherMachine => {
                 let address = self.record.as_ref().map_or("", |record| &record.address);
                 format!("{old} is not the machine whose cloud is moving into this release. That one has the address {address}")

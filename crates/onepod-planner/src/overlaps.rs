@@ -97,7 +97,7 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, Ov
         if declared.is_absent {
             continue;
         }
-        let mut attributes = existing.map(|old| old.attributes.clone()).unwrap_or_default();
+        let mut attributes = existing.map_or_default(|old| old.attributes.clone());
         attributes.0.extend(declared.over(&attributes).0);
         let names = declared
             .parents
@@ -114,7 +114,7 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, Ov
             .filter(|(index, _)| !matches.contains(&Some(*index)));
         let mut all: Vec<_> = others.map(|(_, keys)| unlisted(name, keys, is_moved)).collect();
         for (index, (range, found)) in declared.ranges.iter().zip(&matches).enumerate() {
-            let before = found.map(|found| old[found].clone()).unwrap_or_default();
+            let before = found.map_or_default(|found| old[found].clone());
             let keys = merged(&before, &range.keys);
             if !range.is_absent {
                 all.push(Range {

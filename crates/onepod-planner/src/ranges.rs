@@ -103,7 +103,9 @@ pub(crate) fn held(range: &Vector) -> Vec<(u128, String)> {
         })
     };
     let held = numbers
-        .chunks_exact(2)
+        .as_chunks::<2>()
+        .0
+        .iter()
         .filter(|lease| lease[1] & 0xffff_ffff == 0xffff_ffff);
     held.filter_map(|lease| Some((lease[0], address(lease[0])?)))
         .collect()
@@ -112,7 +114,9 @@ pub(crate) fn held(range: &Vector) -> Vec<(u128, String)> {
 pub(crate) fn forget_lease(range: &mut Vector, index: u128) {
     let numbers: Vec<_> = get(range, "ALLOCATED").split_ascii_whitespace().collect();
     let others = numbers
-        .chunks_exact(2)
+        .as_chunks::<2>()
+        .0
+        .iter()
         .filter(|lease| lease[0].parse() != Ok(index));
     let others = others.flatten().copied().collect::<Vec<_>>().join(" ");
     range.insert("ALLOCATED".to_owned(), others);

@@ -146,9 +146,7 @@ pub(crate) async fn open(
         "database: {} is {}{}",
         describe(&database.settings, paths),
         database.state.name(),
-        schema
-            .map(|schema| format!(", schema {schema}"))
-            .unwrap_or_default()
+        schema.map_or_default(|schema| format!(", schema {schema}"))
     );
     database
 }

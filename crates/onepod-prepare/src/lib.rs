@@ -127,7 +127,7 @@ pub async fn prepare(
             bootstrapping: database.is_bootstrapping(),
             settings: database.settings,
             database: database.guard,
-            unrestored: restored.map(|report| report.problems).unwrap_or_default(),
+            unrestored: restored.map_or_default(|report| report.problems),
             proxy,
             ownership: Arc::new(ownership),
         }),

@@ -22,7 +22,7 @@ pub(crate) async fn with_progress<T>(
         tracing::info!(
             "{step} after {} s{}",
             started.elapsed().as_secs(),
-            progress().map(|text| format!(", {text}")).unwrap_or_default()
+            progress().map_or_default(|text| format!(", {text}"))
         );
     }
 }

@@ -309,9 +309,7 @@ fn report(plan: &Plan, directories: &Directories, before: Option<&str>, stage: &
         _ => format!("{}: ", directories.volume.display()),
     };
     if written + removed > 0 {
-        let before = before
-            .map(|before| format!(" (before: {before})"))
-            .unwrap_or_default();
+        let before = before.map_or_default(|before| format!(" (before: {before})"));
         tracing::info!(
             "remotes: {place}{written} files of this release written, {removed} of the previous one removed{before}"
         );

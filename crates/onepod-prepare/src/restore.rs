@@ -71,7 +71,7 @@ pub(crate) async fn remember_installation(settings: &Settings, paths: &Paths) ->
             && found.loading.is_none()
             && store::keep_on_volume(&found, paths).is_ok()
         {
-            return std::future::pending().await;
+            std::future::pending::<()>().await;
         }
         time::sleep(POLL_INTERVAL).await;
     }

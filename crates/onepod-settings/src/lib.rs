@@ -380,7 +380,7 @@ impl Settings {
     pub fn cloud_files(&self) -> [PathBuf; 2] {
         ["ONEPOD_CLOUD", "ONEPOD_CLOUD_SECRETS"].map(|name| {
             let row = self.rows.iter().find(|row| row.name == name);
-            row.map(|row| PathBuf::from(&row.value)).unwrap_or_default()
+            row.map_or_default(|row| PathBuf::from(&row.value))
         })
     }
 

@@ -492,7 +492,7 @@ impl Resolver<'_> {
     /// The services that a setting names; each must exist, where the services are known.
     fn services(&mut self, setting: &str, services: Option<&[String]>) -> BTreeSet<String> {
         let given = self.raw.get(setting);
-        let names = given.map(|given| values::names(&given.text)).unwrap_or_default();
+        let names = given.map_or_default(|given| values::names(&given.text));
         for name in &names {
             if let Some(services) = services.filter(|services| !services.contains(name)) {
                 let problem = format!("there is no service \"{name}\"");

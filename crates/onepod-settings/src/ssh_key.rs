@@ -1,7 +1,6 @@
 //! oneadmin's SSH key: reads a given or kept key, and generates a new one. `prepare::ssh` has the files.
 
 mod rsa;
-mod short;
 
 use rand::TryRng as _;
 use rand::rngs::SysRng;
@@ -54,7 +53,7 @@ impl SshKey {
         match PrivateKey::from_openssh(pem) {
             Ok(key) if key.is_encrypted() => Err(SshKeyError::Passphrase),
             Ok(key) => Self::new(key.public_key(), pem),
-            Err(error) => match short::public_key(pem).or_else(|| rsa::public_key(block)) {
+            Err(error) => match rsa::public_key(block) {
                 Some(public) => Self::new(&public, pem),
                 None => Err(SshKeyError::Format(error)),
             },

@@ -262,9 +262,10 @@ fn hexadecimal(address: SocketAddr) -> String {
         SocketAddr::V4(address) => address.ip().octets().to_vec(),
         SocketAddr::V6(address) => address.ip().octets().to_vec(),
     };
-    let words = bytes.chunks_exact(4).filter_map(|word| word.try_into().ok());
+    let (words, _) = bytes.as_chunks();
     let words: String = words
-        .map(|word| format!("{:08X}", u32::from_ne_bytes(word)))
+        .iter()
+        .map(|word| format!("{:08X}", u32::from_ne_bytes(*word)))
         .collect();
     format!("{words}:{:04X}", address.port())
 }

@@ -450,7 +450,6 @@ fn through_plugin(plugin: &str) -> clap::Command {
 }
 
 /// Runs the program with the arguments of this process.
-#[must_use]
 pub fn run() -> ExitCode {
     if ssh::is_called() {
         return ssh::run();

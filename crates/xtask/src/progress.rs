@@ -141,8 +141,7 @@ impl Progress {
 
     fn number(&self) -> String {
         self.expected
-            .map(|expected| format!("{}/{expected} ", self.begun))
-            .unwrap_or_default()
+            .map_or_default(|expected| format!("{}/{expected} ", self.begun))
     }
 
     fn done(&mut self, name: &str, elapsed: Duration, counts: Counts, remark: String) {

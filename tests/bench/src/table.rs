@@ -27,7 +27,7 @@ pub(crate) struct Line {
 impl Line {
     /// The median, with the spread as its remark.
     pub(crate) fn of_sample(program: &str, sample: Option<&Vec<f64>>) -> Self {
-        let sample = sample.map(Vec::as_slice).unwrap_or_default();
+        let sample = sample.map_or_default(Vec::as_slice);
         let spread = format!("{:.2} to {:.2}", percentile(sample, 0), percentile(sample, 100));
         Self::new(program, median(sample), spread)
     }

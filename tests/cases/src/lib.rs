@@ -10,8 +10,6 @@
 //!
 //! The test declares a struct with these fields, and passes the file and its assertions to [`check`].
 
-#![expect(clippy::panic, reason = "a panic is how a test fails")]
-
 mod table;
 
 use std::any::Any;

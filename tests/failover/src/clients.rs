@@ -267,7 +267,7 @@ impl<S: Service> Shared<S> {
                 let user = users.iter().find(|user| id_of(user) == object);
                 self.history.add(Record {
                     client: *client,
-                    value: user.map(|user| value_of(user)).unwrap_or_default(),
+                    value: user.map_or_default(|user| value_of(user)),
                     object: object.clone(),
                     operation: Operation::Read,
                     call: *call,

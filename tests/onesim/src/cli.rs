@@ -120,7 +120,6 @@ impl<'a> Arguments<'a> {
 }
 
 /// Prints the text of a tool, or its error behind `prefix`. Returns the exit code, which is `failure` after an error.
-#[expect(clippy::print_stdout, clippy::print_stderr, reason = "command line tools")]
 pub(crate) fn report(result: Result<String, String>, prefix: &str, failure: u8) -> u8 {
     match result {
         Ok(text) => {
@@ -134,7 +133,6 @@ pub(crate) fn report(result: Result<String, String>, prefix: &str, failure: u8) 
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the usage of command line tools")]
 pub(crate) fn main(tool: &str, arguments: &[String]) -> u8 {
     let Some((command, rest)) = arguments.split_first() else {
         println!("## SYNOPSIS\n\n{tool} <command> [<args>] [<options>]");

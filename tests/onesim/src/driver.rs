@@ -20,7 +20,6 @@ fn read_to_end(mut stream: impl Read) {
 }
 
 /// A driver without a job.
-#[expect(clippy::print_stdout, reason = "drivers talk to oned over stdout")]
 pub(crate) fn idle() -> u8 {
     println!("INIT SUCCESS -");
     let _ = io::stdout().flush();
@@ -75,7 +74,6 @@ pub(crate) fn hook_manager(arguments: &[String]) -> u8 {
 }
 
 /// `guacd -f -b ADDRESS -l PORT`
-#[expect(clippy::print_stderr, reason = "the daemon's log in the foreground")]
 pub(crate) fn guacd(arguments: &[String]) -> u8 {
     let address = option(arguments, "-b", "127.0.0.1");
     let port = option(arguments, "-l", "4822");

@@ -40,7 +40,6 @@ const IDLE_DRIVERS: [&str; 10] = [
     "one_im_sh",
 ];
 
-#[expect(clippy::print_stderr, reason = "the usage of the multi-call program")]
 fn main() -> ExitCode {
     let mut arguments = std::env::args();
     let program = arguments.next().unwrap_or_default();

@@ -49,11 +49,6 @@ pub(crate) struct Oned {
 }
 
 /// The program `oned`: returns the exit code.
-#[expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "the daemon's command line"
-)]
 pub(crate) fn main(arguments: &[String]) -> u8 {
     const USAGE: &str = "Usage: oned [-h] [-v] [-f] [-i]";
     let release = Release::installed();
@@ -179,7 +174,6 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "the real daemon prints syntax errors there")]
 fn load(place: &Directories) -> Result<Config, String> {
     Config::load(place).map_err(|message| {
         println!("{message}");

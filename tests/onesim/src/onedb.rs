@@ -55,7 +55,6 @@ struct Tool<'a> {
 }
 
 /// The program `onedb`.
-#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line tool")]
 pub(crate) fn main(arguments: &[String]) -> u8 {
     let Some((command, rest)) = arguments.split_first() else {
         println!("## SYNOPSIS\n\nonedb <command> [<args>] [<options>]");
@@ -369,7 +368,6 @@ impl Tool<'_> {
     }
 }
 
-#[expect(clippy::print_stderr, reason = "a command line tool")]
 fn report_missing_migrators(Versions { shared, local }: &Versions) {
     eprintln!(
         "ERROR: Database upgrade to the latest versions (local {local}, shared {shared})\nwasn't successful due to missing \

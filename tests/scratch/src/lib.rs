@@ -5,7 +5,6 @@
     clippy::must_use_candidate,
     clippy::missing_panics_doc,
     clippy::new_without_default,
-    clippy::unwrap_used,
     reason = "only tests use it"
 )]
 

@@ -106,7 +106,6 @@ pub fn run_attached(command: &mut Command) -> Result<i32> {
 }
 
 /// libtest shows the output of a test that failed. The mark tells its lines from those of the outer test program.
-#[expect(clippy::print_stdout, reason = "only tests use this")]
 fn print(output: &str) {
     output.lines().for_each(|line| println!("| {line}"));
 }

@@ -33,7 +33,6 @@ pub struct TestBed {
 impl TestBed {
     /// Whether the image has real OpenNebula. If not, `part` of the test is reported as skipped.
     #[must_use]
-    #[expect(clippy::print_stdout, reason = "xtask counts these lines")]
     pub fn has_real_packages_for(&self, part: &str) -> bool {
         let is_real = !crate::image::is_simulated(self.image.root());
         if !is_real {

@@ -124,7 +124,7 @@ pub async fn check_clone(
          own: DB_HOST or DB_NAME (Helm: externalDatabase)",
         onepod_database::describe(settings, paths),
         stored.id,
-        stored.name.map(|name| format!(" at {name}")).unwrap_or_default()
+        stored.name.map_or_default(|name| format!(" at {name}"))
     )))
 }
 

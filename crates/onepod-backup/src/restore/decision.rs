@@ -79,7 +79,7 @@ impl Facts<'_> {
 
     fn requests(&self) -> Requests {
         let installation = self.reader.installation;
-        installation.map(|own| own.requests.clone()).unwrap_or_default()
+        installation.map_or_default(|own| own.requests.clone())
     }
 
     /// The decision to keep a database in use, if the restore request was handled at an earlier start or

@@ -218,6 +218,6 @@ fn waiting(change: &Change, elapsed: Duration) -> String {
         0 => String::new(),
         bytes => format!(", {} in its datastore", format::bytes(bytes)),
     };
-    let reason = change.hold.as_ref().map(Hold::reason).unwrap_or_default();
+    let reason = change.hold.as_ref().map_or_default(Hold::reason);
     format!("{}: {reason} ({} s{received})", change.path, elapsed.as_secs())
 }

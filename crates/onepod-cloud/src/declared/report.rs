@@ -31,8 +31,7 @@ impl Report {
             warnings: warnings.take(MAX_LISTED).cloned().collect(),
             unmonitored_hosts: result
                 .as_ref()
-                .map(|plan| plan.unmonitored_hosts.clone())
-                .unwrap_or_default(),
+                .map_or_default(|plan| plan.unmonitored_hosts.clone()),
         }
     }
 }

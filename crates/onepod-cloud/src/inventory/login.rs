@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aes::Aes256;
 use aes::cipher::block_padding::Pkcs7;
-use aes::cipher::{BlockEncryptMut as _, KeyIvInit as _};
+use aes::cipher::{BlockModeEncrypt as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
@@ -104,6 +104,6 @@ fn token(login: &Login, expiry: i64) -> Result<String, BoxError> {
     let first = |length| digest.as_bytes().get(..length).unwrap_or_default();
     let cipher =
         cbc::Encryptor::<Aes256>::new_from_slices(first(32), first(16)).map_err(|error| error.to_string())?;
-    let encrypted = cipher.encrypt_padded_vec_mut::<Pkcs7>(format!("{name}:{name}:{expiry}").as_bytes());
+    let encrypted = cipher.encrypt_padded_vec::<Pkcs7>(format!("{name}:{name}:{expiry}").as_bytes());
     Ok(format!("{name}:{}", STANDARD.encode(encrypted)))
 }

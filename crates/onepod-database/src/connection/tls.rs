@@ -77,6 +77,10 @@ fn read(tls: &Tls) -> Result<Files, BoxError> {
 }
 
 fn configuration(tls: &Tls, [authorities, certificate, key]: &Files) -> Result<ClientConfig, BoxError> {
+    #[expect(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, but it is the provider of kube"
+    )]
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()?

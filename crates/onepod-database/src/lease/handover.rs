@@ -108,7 +108,7 @@ impl Holding {
                 let offer = messages
                     .iter()
                     .find(|message| obstacle_in(message) == Some(obstacle));
-                let standby = offer.map(|offer| offer.pod.as_str()).unwrap_or_default();
+                let standby = offer.map_or_default(|offer| offer.pod.as_str());
                 Ok(Decision::GiveUp {
                     reason: format!(
                         "this front-end gives way to pod {standby}, because {}",

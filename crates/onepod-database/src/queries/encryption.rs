@@ -5,7 +5,7 @@
 
 use aes::Aes256;
 use aes::cipher::block_padding::Pkcs7;
-use aes::cipher::{BlockDecryptMut as _, KeyIvInit as _};
+use aes::cipher::{BlockModeDecrypt as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cbc::Decryptor;
@@ -100,13 +100,13 @@ fn is_readable(value: &[u8], key: &Secret) -> bool {
     let Ok(cipher) = Decryptor::<Aes256>::new_from_slices(key, &[0; BLOCK]) else {
         return false;
     };
-    let plain = cipher.decrypt_padded_vec_mut::<Pkcs7>(value);
+    let plain = cipher.decrypt_padded_vec::<Pkcs7>(value);
     plain.is_ok_and(|plain| String::from_utf8(plain).is_ok())
 }
 
 #[cfg(test)]
 mod tests {
-    use aes::cipher::BlockEncryptMut as _;
+    use aes::cipher::BlockModeEncrypt as _;
 
     use super::*;
 
@@ -114,7 +114,7 @@ mod tests {
 
     fn encrypted(text: &str) -> String {
         let cipher = cbc::Encryptor::<Aes256>::new_from_slices(&KEY.as_bytes()[..32], &[0; BLOCK]).unwrap();
-        STANDARD.encode(cipher.encrypt_padded_vec_mut::<Pkcs7>(text.as_bytes()))
+        STANDARD.encode(cipher.encrypt_padded_vec::<Pkcs7>(text.as_bytes()))
     }
 
     #[test]

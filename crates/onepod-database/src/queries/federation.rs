@@ -134,7 +134,7 @@ pub async fn system_users(settings: &Settings, paths: &Paths) -> Result<[String;
     let rows = query::pairs(&query, settings, paths).await?;
     Ok(["0", "1", "2"].map(|wanted| {
         let row = rows.iter().find(|(number, _)| number == wanted);
-        row.map(|(_, body)| body.clone()).unwrap_or_default()
+        row.map_or_default(|(_, body)| body.clone())
     }))
 }
 

@@ -205,7 +205,7 @@ impl Definition {
         } = Vm::parse(&self.text)?;
         self.text = xml::edit(&self.text, |vm, edits| {
             let Some(backups) = vm.find("BACKUPS") else { return };
-            let mut values = backups.find("BACKUP_CONFIG").map(values::of).unwrap_or_default();
+            let mut values = backups.find("BACKUP_CONFIG").map_or_default(values::of);
             if !volatile.is_empty() {
                 values.insert("BACKUP_VOLATILE", "YES".to_owned());
                 values.entry("MODE").or_insert_with(|| "FULL".to_owned());

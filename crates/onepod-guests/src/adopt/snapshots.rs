@@ -12,7 +12,7 @@ use crate::vm::system_snapshot_id;
 /// Known snapshots keep their names and dates.
 pub(super) fn set_of_disk(vm: Node<'_>, disk: Node<'_>, id: u32, state: &DiskState, edits: &mut Edits) {
     let list = snapshot_list(vm, id);
-    let known = list.map(|list| list.all("SNAPSHOT")).unwrap_or_default();
+    let known = list.map_or_default(|list| list.all("SNAPSHOT"));
     let or_none = |id: Option<u32>| id.map_or(-1, i64::from).to_string();
     let snapshot = |(id, snapshot): (&u32, &Snapshot)| {
         let known = known.iter().find(|known| known.number("ID") == Some(*id));

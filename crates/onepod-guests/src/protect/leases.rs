@@ -46,7 +46,12 @@ impl<'a> Range<'a> {
                 node,
                 first_mac: parse_mac(node.string("MAC"))?,
                 size: node.number("SIZE")?,
-                leases: numbers.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(),
+                leases: numbers
+                    .as_chunks::<2>()
+                    .0
+                    .iter()
+                    .map(|pair| (pair[0], pair[1]))
+                    .collect(),
             })
         };
         network
@@ -186,7 +191,7 @@ mod tests {
             "<VNET><ID>1</ID><USED_LEASES>{}</USED_LEASES><AR_POOL><AR><MAC>00:00:00:00:00:10</MAC><IP>192.0.2.0</IP><SIZE>8</SIZE>\
              <ALLOCATED><![CDATA[{}]]></ALLOCATED></AR></AR_POOL></VNET>",
             owner.iter().len(),
-            owner.map(|owner| format!(" 2 {owner}")).unwrap_or_default()
+            owner.map_or_default(|owner| format!(" 2 {owner}"))
         )
     }
 

@@ -24,6 +24,6 @@ pub enum Check {
 impl Check {
     pub fn name(self) -> String {
         let value = clap::ValueEnum::to_possible_value(&self);
-        value.map(|value| value.get_name().to_owned()).unwrap_or_default()
+        value.map_or_default(|value| value.get_name().to_owned())
     }
 }

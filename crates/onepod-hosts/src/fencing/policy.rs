@@ -88,7 +88,7 @@ impl Policy {
             needs_error: configured.is_none(),
         };
         Self {
-            silence: Some(silence).filter(|_| !is_left_to_hook),
+            silence: (!is_left_to_hook).then_some(silence),
             own_hooks: hooks
                 .iter()
                 .filter(|hook| !hook.is_replaced())

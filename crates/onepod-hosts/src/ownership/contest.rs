@@ -241,10 +241,6 @@ impl Shared {
 
     pub(super) fn name_of(&self, id: i32) -> String {
         let state = self.state.borrow();
-        state
-            .hosts
-            .get(&id)
-            .map(|host| host.name.clone())
-            .unwrap_or_default()
+        state.hosts.get(&id).map_or_default(|host| host.name.clone())
     }
 }

@@ -70,7 +70,7 @@ pub(super) fn view(
     let mut view = HostsView::default();
     for (id, member) in cloud.members.iter() {
         let report = reports.get(id);
-        let mut verdicts = report.map(|report| report.verdicts.clone()).unwrap_or_default();
+        let mut verdicts = report.map_or_default(|report| report.verdicts.clone());
         let lacks_data = cloud.without_data.contains(id);
         if lacks_data
             && !member.skipped.contains(&Check::State)

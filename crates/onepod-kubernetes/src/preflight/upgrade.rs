@@ -199,11 +199,7 @@ impl<'a> Upgrade<'a> {
                 .as_ref()
                 .map(|secret| ResourceKind::Secret.named(&secret.name));
             let Some(id) = map.or(secret) else { continue };
-            for (key, value) in self
-                .object(workload.side, &id)
-                .map(Object::entries)
-                .unwrap_or_default()
-            {
+            for (key, value) in self.object(workload.side, &id).map_or_default(Object::entries) {
                 let name = format!("{}{key}", source.prefix.as_deref().unwrap_or_default());
                 variables.insert(
                     name,

@@ -76,6 +76,10 @@ mod tests {
         let certificate = CertificateDer::from_pem_slice(pem.expose().as_bytes()).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(certificate.clone()).unwrap();
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but it is the provider of kube"
+        )]
         let provider = Arc::new(ring::default_provider());
         let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider);
         let verifier = verifier.build().unwrap();

@@ -59,7 +59,7 @@ pub(super) fn record(
         }
     };
     let owner = Some(state.name(Kind::User, object.owner)).filter(|owner| !["", "oneadmin"].contains(owner));
-    let owner = owner.map(|owner| format!(", owner: {owner}")).unwrap_or_default();
+    let owner = owner.map_or_default(|owner| format!(", owner: {owner}"));
     add(
         "",
         declared.is_some(),

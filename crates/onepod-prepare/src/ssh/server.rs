@@ -68,9 +68,7 @@ pub(super) fn host_key(
 
 /// The whole configuration; every keyword is explained in `sshd_config(5)`.
 fn configuration(host_key: &Path, authorized_keys: &Path, user: Option<&str>) -> String {
-    let allowed = user
-        .map(|user| format!("AllowUsers {user}\n"))
-        .unwrap_or_default();
+    let allowed = user.map_or_default(|user| format!("AllowUsers {user}\n"));
     format!(
         include_str!("sshd_config.txt"),
         port = PORT,

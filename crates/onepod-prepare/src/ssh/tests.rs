@@ -210,21 +210,25 @@ fn accepts_given_keys_of_every_type() {
     }
 }
 
-// OpenSSH omits leading zeros of the secret number, which half of the keys on the 521-bit curve have.
+// OpenSSH omits leading zeros of the secret number, which a quarter of the keys on the 521-bit curve have.
 #[test]
 fn reads_keys_with_a_short_secret_number() {
-    let mut short = 0;
-    for _ in 0..24 {
+    let has_read_a_short_one = (0..100).any(|_| {
         let (private, public) = keygen("-C me@there -t ecdsa -b 521");
-        if ::ssh_key::PrivateKey::from_openssh(&private).is_err() {
-            short += 1;
-        }
         let key = SshKey::parse(&private).unwrap();
         assert_eq!(key.public(), public.trim_end());
         assert_eq!(key.pem().expose(), private);
         assert_eq!(key.file_name(), "id_ecdsa");
-    }
-    assert!(short > 0, "none of 24 keys was short: the test has shown nothing");
+        let parts = ::ssh_key::PrivateKey::from_openssh(&private).unwrap();
+        matches!(
+            parts.key_data().ecdsa().unwrap().private_key_bytes(),
+            [0, ..0x80, ..]
+        )
+    });
+    assert!(
+        has_read_a_short_one,
+        "no key was short: the test has shown nothing"
+    );
 }
 
 /// The private and the public key that `ssh-keygen` makes.

@@ -118,7 +118,7 @@ mod tests {
                 .iter()
                 .map(|(name, value)| (name.into(), value.into()));
             let loaded = crate::load(given.chain(others.map(|(name, value)| (name.into(), value.into()))));
-            let error = loaded.err().map(|error| error.to_string()).unwrap_or_default();
+            let error = loaded.err().map_or_default(|error| error.to_string());
             match case.error {
                 Some(part) => assert!(error.contains(&part), "{error}"),
                 None => assert_eq!(error, ""),

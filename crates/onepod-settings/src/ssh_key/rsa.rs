@@ -18,5 +18,5 @@ pub(super) fn public_key(block: &Block) -> Option<PublicKey> {
     };
     let n = Mpint::from_bytes(modulus).ok()?;
     let e = Mpint::from_bytes(exponent).ok()?;
-    Some(KeyData::Rsa(RsaPublicKey { e, n }).into())
+    Some(KeyData::Rsa(RsaPublicKey::new(e, n).ok()?).into())
 }

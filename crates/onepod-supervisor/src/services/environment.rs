@@ -135,9 +135,7 @@ fn exclude_own_addresses(passed: &mut BTreeMap<OsString, OsString>) {
         .find_map(|name| passed.get(OsStr::new(name)).cloned());
     for name in NO_PROXY {
         let value = passed.get(OsStr::new(name)).or(given.as_ref());
-        let value = value
-            .map(|value| value.to_string_lossy().into_owned())
-            .unwrap_or_default();
+        let value = value.map_or_default(|value| value.to_string_lossy().into_owned());
         let mut hosts: Vec<&str> = value
             .split(',')
             .map(str::trim)

@@ -23,7 +23,7 @@ pub(super) fn laid_out(root: Command, for_the_chart: &[&str], width: usize) -> C
         commands
             .filter(|command| for_the_chart.contains(&command.get_name()) == is_for_the_chart)
             .map(|command| {
-                let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+                let about = command.get_about().map_or_default(ToString::to_string);
                 hanging(
                     &format!("{:COMMAND_WIDTH$}", format!("  {}", command.get_name())),
                     &about,

@@ -15,7 +15,8 @@ use super::{CommandResult, layout, print, usage};
 pub(crate) async fn run(paths: &Paths) -> CommandResult {
     let settings = settings::load(env::vars_os()).map_err(usage)?;
     render::preview(&settings, paths).map_err(usage)?;
-    layout::run(paths).await?;
+    // The layout reports each failure as an error.
+    let _ = layout::run(paths).await?;
     create_temporary_directory(paths)?;
     render::render(&settings, paths).explain(|error| format!("render: {error}"))?;
     let directory = paths.etc_one();

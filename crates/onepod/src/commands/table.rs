@@ -97,7 +97,7 @@ impl<const N: usize> Table<N> {
             }
         }
         // Columns without a width are not padded: the last one, and those that are dropped.
-        let last = widths.last_mut().map(std::mem::take).unwrap_or_default();
+        let last = widths.last_mut().map_or_default(std::mem::take);
         let padded = |widths: [usize; N]| -> usize {
             let widths = widths.iter().filter(|width| **width > 0);
             widths.map(|width| width + COLUMN_GAP).sum()

@@ -63,7 +63,7 @@ impl Push {
             progress::aside(notice);
         }
         let command = self.publish(&repo, &origin)?;
-        let notice = notice.map(|notice| format!("\n\n{notice}")).unwrap_or_default();
+        let notice = notice.map_or_default(|notice| format!("\n\n{notice}"));
         progress::say(&format!(
             "\nThe image is pushed. Install it with:\n\n{command}{notice}"
         ));

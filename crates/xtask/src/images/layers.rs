@@ -73,7 +73,7 @@ fn unpacked(archive: &Path) -> Result<u64> {
 
 /// Descriptions of the instructions that made layers, in order. The first one made the base.
 fn instructions(history: &Value) -> Vec<String> {
-    let all = history.as_array().map(Vec::as_slice).unwrap_or_default();
+    let all = history.as_array().map_or_default(Vec::as_slice);
     all.iter()
         .filter(|entry| entry["empty_layer"] != true)
         .enumerate()

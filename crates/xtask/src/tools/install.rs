@@ -49,10 +49,8 @@ impl Tool {
         }
         let (is_possible, remedy) = match self.registry {
             Registry::PyPi(_) => (has_venv(), "apt-get install python3-venv".to_owned()),
-            Registry::Go(_) | Registry::GoJsonV2(_) => {
-                (installers::go(repo).is_ok(), "install Go".to_owned())
-            }
-            Registry::Npm | Registry::NpmBundle(_) => {
+            Registry::Go(_) => (installers::go(repo).is_ok(), "install Go".to_owned()),
+            Registry::Npm(_) | Registry::NpmBundle(_) => {
                 (which("npm").is_some(), "apt-get install npm".to_owned())
             }
             Registry::Manual(page) => (false, format!("see {page}")),
@@ -112,18 +110,11 @@ impl Tool {
         let Self { name, version, .. } = self;
         let folder = self.folder(repo);
         let log = self.log(repo);
-        let go_install = |package: &str, experiment: &str| {
-            cmd(installers::go(repo).with_context(|| format!("{name} is compiled with Go"))?)
-                .args(["install", &format!("{package}@v{version}")])
-                .env("GOBIN", folder.join("bin"))
-                .env("GOTOOLCHAIN", TOOLCHAIN)
-                .env("GOEXPERIMENT", experiment)
-                .run(&log)
-        };
-        let npm_install = |package: &str| {
+        let npm_install = |package: &str, companions: &[&str]| {
             cmd(which("npm").with_context(|| format!("{name} comes from npm: apt-get install npm"))?)
                 .args(["install", "--global", &format!("{package}@{version}"), "--prefix"])
                 .arg(&folder)
+                .args(companions)
                 .run(&log)
         };
         match self.registry {
@@ -133,10 +124,15 @@ impl Tool {
                     .args(["install", "--quiet", &format!("{package}=={version}")])
                     .run(&log)
             }
-            Registry::Npm => npm_install(name),
-            Registry::NpmBundle(package) => npm_install(package),
-            Registry::Go(package) => go_install(package, ""),
-            Registry::GoJsonV2(package) => go_install(package, "jsonv2"),
+            Registry::Npm(companions) => npm_install(name, companions),
+            Registry::NpmBundle(package) => npm_install(package, &[]),
+            Registry::Go(package) => {
+                cmd(installers::go(repo).with_context(|| format!("{name} is compiled with Go"))?)
+                    .args(["install", &format!("{package}@v{version}")])
+                    .env("GOBIN", folder.join("bin"))
+                    .env("GOTOOLCHAIN", TOOLCHAIN)
+                    .run(&log)
+            }
             Registry::Crates => cmd("cargo")
                 .args(["install", name, "--version", version, "--locked", "--debug"])
                 // A crate's own debug profile may optimize its dependencies, which takes longer than the tool ever runs.

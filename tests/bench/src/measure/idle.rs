@@ -30,7 +30,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         return Ok(Vec::new());
     };
     let figures = isolated("idle", rootfs, bench)?;
-    let of = |name: &str| figures.get(name).map(Vec::as_slice).unwrap_or_default();
+    let of = |name: &str| figures.get(name).map_or_default(Vec::as_slice);
     let method = format!(
         "{packages} OpenNebula with all services, a real MariaDB, /livez and /readyz every {} s; {} minutes. With a standby, \
          the lease is renewed each second.",

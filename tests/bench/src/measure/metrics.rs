@@ -111,7 +111,7 @@ struct Figures(BTreeMap<String, Vec<f64>>);
 impl Figures {
     fn all(&self, name: &str, size: Size) -> &[f64] {
         let found = self.0.get(&format!("{name}-{}", size.vms));
-        found.map(Vec::as_slice).unwrap_or_default()
+        found.map_or_default(Vec::as_slice)
     }
 
     fn median(&self, name: &str, size: Size) -> f64 {

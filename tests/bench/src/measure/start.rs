@@ -23,7 +23,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
 }
 
 fn tables(figures: &BTreeMap<String, Vec<f64>>) -> Vec<Table> {
-    let of = |name: &str| figures.get(name).map(|sample| median(sample)).unwrap_or_default();
+    let of = |name: &str| figures.get(name).map_or_default(|sample| median(sample));
     let pair = |title: &str, name: &str, goal: &str| {
         let ours = of(&format!("{name}-onepod"));
         let alone = of(&format!("{name}-alone"));

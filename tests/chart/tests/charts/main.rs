@@ -1,12 +1,5 @@
 //! The charts, rendered by every installed Helm. Tests that need a cluster are in `tests/e2e`.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    clippy::expect_used,
-    reason = "helper functions fail the test too"
-)]
-
 mod alerts;
 mod aliases;
 mod api_server;

@@ -100,7 +100,6 @@ fn zones_over_tls() -> Result<()> {
     })
 }
 
-#[expect(clippy::print_stdout, reason = "xtask counts the skipped parts")]
 fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
     const HEADING: &str = "## Link zones over TLS";
     let authority = Authority::new()?;

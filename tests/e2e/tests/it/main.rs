@@ -26,10 +26,6 @@
 //! | `TEST_CACHE` | a folder for pyone, which comes from `PyPI` |
 //! | `TEST_PICTURES` | a folder for pictures of the browser |
 //! | `TEST_KEEP_FILES` | leaves the namespace of a scenario that failed |
-#![expect(
-    clippy::print_stdout,
-    reason = "the steps of a scenario are shown with their seconds"
-)]
 
 mod apply;
 mod backup;

@@ -3,7 +3,7 @@
 
 use aes::Aes256;
 use aes::cipher::block_padding::Pkcs7;
-use aes::cipher::{BlockDecryptMut as _, BlockEncryptMut as _, KeyIvInit as _};
+use aes::cipher::{BlockModeDecrypt as _, BlockModeEncrypt as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
@@ -16,12 +16,12 @@ const NO_VECTOR: [u8; 16] = [0; 16];
 pub(super) fn decrypt(value: &str, key: &str, vector: &[u8]) -> Option<String> {
     let sealed = STANDARD.decode(value.trim()).ok()?;
     let cipher = cbc::Decryptor::<Aes256>::new_from_slices(key.as_bytes().get(..32)?, vector).ok()?;
-    String::from_utf8(cipher.decrypt_padded_vec_mut::<Pkcs7>(&sealed).ok()?).ok()
+    String::from_utf8(cipher.decrypt_padded_vec::<Pkcs7>(&sealed).ok()?).ok()
 }
 
 pub(super) fn encrypt(text: &str, key: &str, vector: &[u8]) -> Option<String> {
     let cipher = cbc::Encryptor::<Aes256>::new_from_slices(key.as_bytes().get(..32)?, vector).ok()?;
-    Some(STANDARD.encode(cipher.encrypt_padded_vec_mut::<Pkcs7>(text.as_bytes())))
+    Some(STANDARD.encode(cipher.encrypt_padded_vec::<Pkcs7>(text.as_bytes())))
 }
 
 /// Encrypts the attributes of an object's template that oned.conf lists, unless they are encrypted already.

@@ -1,10 +1,4 @@
 //! The simulator's contract: each test is one observation on the real OpenNebula.
-#![expect(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test ends where something is not as prepared"
-)]
 
 mod answers;
 mod client;

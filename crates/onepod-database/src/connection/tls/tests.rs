@@ -29,6 +29,10 @@ fn issue(authority: &Authority, host: &str, last_year: i32) -> (String, String) 
 }
 
 fn server(certificate: &(String, String), clients: Option<&Authority>) -> Arc<ServerConfig> {
+    #[expect(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, but it is the provider of kube"
+    )]
     let provider = Arc::new(ring::default_provider());
     let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()

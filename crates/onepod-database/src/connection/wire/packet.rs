@@ -130,7 +130,7 @@ impl Answer {
 
 /// An error as a server sends it; only a client that has sent its login expects a state in it.
 pub(crate) fn error_packet(code: u16, state: Option<&str>, message: &str) -> Vec<u8> {
-    let state = state.map(|state| format!("#{state}")).unwrap_or_default();
+    let state = state.map_or_default(|state| format!("#{state}"));
     [
         &[ERROR],
         &code.to_le_bytes()[..],

@@ -35,7 +35,7 @@ impl Rows {
     }
 
     pub(super) fn buckets(self) -> impl Iterator<Item = usize> {
-        let end = (u64::BITS - self.0.leading_zeros()) as usize;
+        let end = self.0.bit_width() as usize;
         (self.0.trailing_zeros() as usize..end).filter(move |bucket| self.0 & (1 << bucket) != 0)
     }
 }

@@ -72,7 +72,7 @@ impl Host {
         found.unanswered = Duration::from_secs(self.unanswered);
         found.asked.take_if(|_| self.answer == "no-agent");
         Case {
-            sighting: Some(found).filter(|_| self.answer != "no-login"),
+            sighting: (self.answer != "no-login").then_some(found),
             is_new: self.new,
             yielded_to: self.yielded.as_deref().map(id),
             waited: Duration::from_secs(self.waited),

@@ -216,12 +216,7 @@ impl Database {
             Statement::Unknown => {
                 // The rest can have passwords.
                 let word = Tokens::new(&entry.text.bytes).next();
-                let word: String = word
-                    .map(Token::name)
-                    .unwrap_or_default()
-                    .chars()
-                    .take(20)
-                    .collect();
+                let word: String = word.map_or_default(Token::name).chars().take(20).collect();
                 self.problem.get_or_insert(format!(
                     "line {line} of the dump has a statement that mysqldump does not write, beginning with {word:?}: import an \
                      unchanged dump, made with {DUMP_OR_MYSQLDUMP}"

@@ -115,8 +115,7 @@ fn pending(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 
     let reason = inventory
         .refusal
         .as_ref()
-        .map(|reason| format!(" ({reason:?})"))
-        .unwrap_or_default();
+        .map_or_default(|reason| format!(" ({reason:?})"));
     let unplaced = progress
         .unplaced
         .iter()

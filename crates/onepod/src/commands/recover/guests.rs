@@ -120,7 +120,8 @@ async fn repair(api: &Api, command: &CommandTools, paths: &Paths) -> CommandResu
         if ids.is_empty() {
             break;
         }
-        adopt(&ids, api, command, paths).await?;
+        // The report below decides the exit code: it lists each guest that was refused.
+        let _ = adopt(&ids, api, command, paths).await?;
         tried.extend(ids);
     }
     let rest = report(api, command, paths).await?;

@@ -165,7 +165,7 @@ fn services(status: &Status, now: Timestamp, view: View) -> String {
             state(service.state),
             cell(span(now.duration_since(service.since))),
             failures(service.restarts),
-            cell(service.memory_kib.map(mebibytes).unwrap_or_default()),
+            cell(service.memory_kib.map_or_default(mebibytes)),
             cell(
                 service
                     .cpu_seconds
@@ -265,8 +265,7 @@ fn database(status: &Status, view: View) -> String {
     let version = database
         .version
         .as_ref()
-        .map(|version| format!(" ({version})"))
-        .unwrap_or_default();
+        .map_or_default(|version| format!(" ({version})"));
     let schema = database.schema.as_deref().unwrap_or("created by oned");
     let mut out = paint("DATABASE", Colour::Head, view) + "\n";
     // Writing to a String does not fail.

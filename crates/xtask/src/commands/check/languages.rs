@@ -16,7 +16,7 @@ const EXEMPT: &str = include_str!("../../../../../.config/lint-exempt.txt");
 /// The linter compiles what a package imports, which here is a large part of Kubernetes. Only `make test-all` takes that time.
 const SLOW_GO_FILE: &str = "cluster/statefulset-controller/main.go";
 
-/// `ESLint`'s recommended rules, from the packages that it depends on. It ignores a script without an extension unless `files` matches.
+/// `ESLint`'s recommended rules, from the packages that are installed beside it. It ignores a script without an extension unless `files` matches.
 const ESLINT_CONFIG: &str = "const { node, browser } = require.main.require('globals');
 module.exports = [require.main.require('@eslint/js').configs.recommended,
   { files: ['**/!(*.*)'] }, { languageOptions: { globals: { ...node, ...browser } } }];";

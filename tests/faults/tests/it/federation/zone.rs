@@ -299,9 +299,8 @@ impl Zone {
 
 /// A failed test shows what each zone has logged last.
 impl Drop for Zone {
-    #[expect(clippy::print_stdout, reason = "the output of a test")]
     fn drop(&mut self) {
-        let output = self.container.as_ref().map(Container::output).unwrap_or_default();
+        let output = self.container.as_ref().map_or_default(Container::output);
         let own = output
             .lines()
             .filter(|line| line.contains(" onepod "))

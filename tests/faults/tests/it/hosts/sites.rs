@@ -40,7 +40,6 @@ fn remedy(text: &str, start: &str) -> Result<String> {
         .to_owned())
 }
 
-#[expect(clippy::print_stdout, reason = "the test's output has the measured time")]
 fn expect_in_status(front_end: &Container, words: &[&str]) -> Result<()> {
     let start = std::time::Instant::now();
     within(&words.join(", "), PROMISED, || {

@@ -63,7 +63,6 @@ fn poll(front_end: &Container, check: impl Fn(&str) -> Result<()>) -> Result<Str
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the times are a result of the test")]
 fn run(bed: &mut TestBed, series: &str) -> Result<()> {
     if !bed.has_real_packages_for("the drivers") {
         return Ok(());

@@ -15,7 +15,6 @@ const EXIT_PROBLEMS: i32 = 2;
 const ON_A_TERMINAL: &str = "stty cols 200 rows 50; onepod status --exit-code";
 
 /// Waits until the first three lines have `words`, and checks the screen and the exit code.
-#[expect(clippy::print_stdout, reason = "the screens are a result of the test")]
 fn expect_screen(front_end: &Container, words: &[&str], exit_code: i32) -> Result<String> {
     let screen = until("the cause in the first three lines", TIMEOUT, || {
         let command = [

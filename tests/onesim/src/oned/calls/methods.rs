@@ -307,7 +307,7 @@ fn deploy_vm(context: &Context<'_>) -> Outcome {
 /// Without the parameters for a name and for more attributes. Images and leases are not taken.
 fn instantiate(context: &Context<'_>) -> Outcome {
     let body = context.object(TEMPLATE, context.int(1)?)?;
-    let template = body.child("TEMPLATE").map(Template::of_xml).unwrap_or_default();
+    let template = body.child("TEMPLATE").map_or_default(Template::of_xml);
     create_vm(context, &template, body.text_at("NAME"), context.flag(3))
 }
 
