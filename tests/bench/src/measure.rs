@@ -61,6 +61,17 @@ const MEASUREMENTS: [Measurement; 21] = [
     ("probe", probe::measure),
 ];
 
+/// These get no section on the page: the manual does not rely on them, and each section must be measured again when the product changes.
+const ONLY_PRINTED: [&str; 7] = [
+    "scheduler",
+    "start",
+    "metrics",
+    "backup",
+    "shared-storage",
+    "declared",
+    "probe",
+];
+
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Bench {
     /// The stripped program as the image has it
@@ -112,7 +123,10 @@ pub(crate) fn all(run: &Run) -> Result<()> {
             Vec::new()
         });
         print(&page::as_text(&tables));
-        if let Some(file) = run.report.as_ref().filter(|_| !tables.is_empty()) {
+        if let Some(file) = &run.report
+            && !tables.is_empty()
+            && !ONLY_PRINTED.contains(&name)
+        {
             page::write_section(file, name, &tables)?;
         }
     }

@@ -11,9 +11,9 @@ use crate::table::Table;
 
 const INTRODUCTION: &str = "# Benchmarks
 
-`make bench` writes this page, and `cargo xtask bench -- --only SECTION` writes one section. The figures hold only for the machine of their section, so
-compare the ratios to the first line of a table. Figures with simulated OpenNebula only show onepod's own share; [what is tested](../tested-on.md) says
-which real packages ran. [Performance](../performance.md) explains the goals that are missed.
+`make bench` writes this page, and `cargo xtask bench -- --only SECTION` writes one section. Measurements that the manual does not rely on are only printed.
+The figures hold only for the machine of their section, so compare the ratios to the first line of a table. Figures with simulated OpenNebula only show
+onepod's own share; [what is tested](../tested-on.md) says which real packages ran. [Performance](../performance.md) explains the goals that are missed.
 ";
 
 /// Replaces the section `name` of the file, or adds it at the end.
