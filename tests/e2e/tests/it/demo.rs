@@ -22,7 +22,12 @@ pub(crate) fn values() -> Result<Value> {
 pub(crate) fn follow_instructions(release: &mut Release) -> Result<()> {
     release.exec(&["onepod", "cloud", "apply"])?; // as `make up` does before it prints them
     let shell = Shell::new(release)?;
-    let status = release.exec(&["onepod", "status"])?;
+    // The declared cloud warns about its new host until the front-end has seen that host's first report.
+    let status = until("the host has reported", Duration::from_mins(2), || {
+        let status = release.exec(&["onepod", "status"])?;
+        ensure!(!status.contains("has never been monitored"), "{status}");
+        Ok(status)
+    })?;
     ensure!(
         !status.contains("WARNINGS") && !status.contains("stage render"),
         "{status}"
