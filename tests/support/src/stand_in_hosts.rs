@@ -45,24 +45,37 @@ pub fn prepare(bed: &mut TestBed) -> Result<()> {
 
 /// One such host.
 #[derive(Debug)]
-pub struct StandIn(PathBuf);
+pub struct StandIn {
+    id: i64,
+    folder: PathBuf,
+}
 
 impl StandIn {
     /// Registers a host that nothing monitors.
     pub fn add(bed: &TestBed, number: u32) -> Result<Self> {
         let name = format!("stand-in-{number}");
-        bed.call(
+        let id = bed.call(
             "one.host.allocate",
             &[Text(&name), Text("dummy"), Text("kvm"), Int(-1)],
         )?;
         let folder = bed.pod.path("-hosts").join(name);
         fs::create_dir(&folder)?;
-        Ok(Self(folder))
+        Ok(Self {
+            id: id.parse()?,
+            folder,
+        })
+    }
+
+    /// Sets it offline in OpenNebula, so that the front-end no longer checks it.
+    pub fn set_offline(&self, bed: &TestBed) -> Result<()> {
+        const OFFLINE: i64 = 2;
+        bed.call("one.host.status", &[Int(self.id), Int(OFFLINE)])
+            .map(drop)
     }
 
     /// Gives it a guest's folder with a disk and this `vm.xml`.
     pub fn add_guest(&self, id: i64, document: &str) -> Result<()> {
-        let folder = self.0.join(format!("0/{id}"));
+        let folder = self.folder.join(format!("0/{id}"));
         fs::create_dir_all(&folder)?;
         fs::write(folder.join("disk.0"), "")?;
         Ok(fs::write(folder.join("vm.xml"), document)?)
@@ -70,7 +83,7 @@ impl StandIn {
 
     /// Makes a guest run there, with this XML of libvirt.
     pub fn add_domain(&self, id: i64, document: &str) -> Result<()> {
-        let folder = self.0.join("domains");
+        let folder = self.folder.join("domains");
         fs::create_dir_all(&folder)?;
         Ok(fs::write(folder.join(format!("one-{id}")), document)?)
     }
@@ -79,17 +92,17 @@ impl StandIn {
     pub fn share_datastore(&self, id: i64) -> Result<()> {
         Ok(symlink(
             format!("/var/lib/one/datastores/{id}"),
-            self.0.join(id.to_string()),
+            self.folder.join(id.to_string()),
         )?)
     }
 
     /// Makes it unreachable.
     pub fn cut_off(&self) -> Result<()> {
-        Ok(fs::write(self.0.join("off"), "")?)
+        Ok(fs::write(self.folder.join("off"), "")?)
     }
 
     /// Undoes [`Self::cut_off`].
     pub fn reconnect(&self) -> Result<()> {
-        Ok(fs::remove_file(self.0.join("off"))?)
+        Ok(fs::remove_file(self.folder.join("off"))?)
     }
 }

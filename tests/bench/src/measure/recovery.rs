@@ -39,8 +39,8 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         Table {
             title: "A backup every five minutes".to_owned(),
             method: format!(
-                "{method} The repository has 1,024 copies of one backup. The processor time of the whole pod and of MariaDB during a \
-                 backup, divided by five minutes."
+                "{method} The repository has 1,024 copies of one backup, and the stand-in hosts are offline. The processor time of the \
+                 whole pod and of MariaDB during a backup, divided by five minutes."
             ),
             unit: "% of a core",
             goal: Some("≤ 2".to_owned()),
@@ -52,7 +52,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         Table {
             title: "The examination of 200 hosts after a restore".to_owned(),
             method: format!(
-                "{method} Each stand-in host has five guests, and is a process of sshd on the same two cores."
+                "{method} Each stand-in host has five guests, and is a process of sshd on the same two cores. Repairs of hosts are off."
             ),
             unit: "s",
             goal: None,
@@ -84,16 +84,20 @@ pub(crate) fn run(args: &Args) -> Result<()> {
     let bed = &mut front_end.bed;
     stand_in_hosts::prepare(bed)?;
     bed.pod.set_config(DUMMY_DRIVERS)?;
+    // All stand-ins share one directory for the drivers, so their repairs would never end, and would leave restic no processor time.
+    bed.pod.set("ONEPOD_DISABLE", "sync-hosts");
     bed.pod.add_volume("/backup")?;
     bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
     bed.pod.set("ONEPOD_BACKUP_PASSWORD", "only-for-the-benchmark");
     let mut container = bed.start_services()?;
     Cloud::new(bed)?.grow(bed, VMS)?;
+    let mut hosts = Vec::new();
     for number in 0..HOSTS {
         let host = StandIn::add(bed, number)?;
         for id in (number..VMS).step_by(HOSTS as usize).map(i64::from) {
             host.add_guest(id, &bed.call("one.vm.info", &[Int(id)])?)?;
         }
+        hosts.push(host);
     }
     container.run(&["onepod", "backup", "now"])?;
     container.run(&["sh", "-ec", MULTIPLY_BACKUPS])?;
@@ -125,6 +129,10 @@ pub(crate) fn run(args: &Args) -> Result<()> {
             Ok(())
         },
     )?;
+    // The front-end keeps checking hosts that have never been monitored. The stand-ins answer inside the pod, whose processor time is measured.
+    for host in &hosts {
+        host.set_offline(bed)?;
+    }
     for _ in 0..3 {
         wait_for_backup(&container, false)?;
         wait_for_backup(&container, true)?;
@@ -156,7 +164,8 @@ fn wait_for_backup(container: &Container, is_running: bool) -> Result<()> {
         "the backup",
         Duration::from_mins(2),
         || {
-            ensure!(container.status()?["backup"]["running"].is_string() == is_running);
+            let backup = &container.status()?["backup"];
+            ensure!(backup["running"].is_string() == is_running, "{backup}");
             Ok(())
         },
     )
