@@ -136,7 +136,9 @@ fn survive_outages(site: &Site, front_end: &Container, bed: &TestBed, checked: &
     let (hosts, guest) = (&site.hosts, start_guest(bed, SHARED, "")?);
     let expect_unharmed = |fault: &str| {
         ensure!(!site.bmc("off").exists(), "{fault} has cost the power");
-        wait(fault, || expect_healthy(front_end).and(running_host(bed, guest)))
+        wait(fault, || expect_healthy(front_end).and(running_host(bed, guest)))?;
+        // A host whose agent is still starting has no problem, but no reports either, which a later fault leaves as its only sign of life.
+        wait_for(bed, "host", 0, ("STATE", "2")).map(drop)
     };
     expect(&front_end.run(&["onepod", "host", "check-fencing"])?, checked)?;
 
