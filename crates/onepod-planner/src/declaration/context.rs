@@ -1,12 +1,22 @@
-//! The variables in a template's `CONTEXT`. When a guest is created, oned replaces each `$word` with the guest's attribute of that
-//! name, or with nothing. No escape gives a plain `$`, because the backslash of `\$` stays (7.4.0, `src/parsers/vm_var_parser.l`).
+//! What oned changes in a template's `CONTEXT`. When a guest is created, oned joins the values into one text, replaces each `$word`
+//! with the guest's attribute of that name or with nothing, and splits the text again (7.4.0, `parse_context_variables`).
+//! No escape gives a plain `$`, because the backslash of `\$` stays.
+
+mod variables;
 
 use crate::attributes::{Item, Vector};
 use crate::declared::{Declared, Wanted};
 use crate::secrets::Secrets;
+use variables::{Ending, Variable};
 
 const CONTEXT: &str = "CONTEXT";
 const START_SCRIPT: &str = "START_SCRIPT";
+/// oned takes it out first, and reads its `$FILE[…]` by other rules.
+const FILES_DS: &str = "FILES_DS";
+/// oned adds it to each context before it joins the values in the order of their keys.
+const TARGET: &str = "TARGET";
+/// What oned joins the values with.
+const SEPARATOR: &str = "@^_^@";
 
 /// What each guest has (`insert_single` in `vm_var_syntax.y`).
 const OF_EVERY_GUEST: [&str; 11] = [
@@ -23,10 +33,9 @@ const OF_EVERY_GUEST: [&str; 11] = [
     "VMID",
 ];
 /// Vectors, and other objects in which oned looks. Without a key in brackets they give nothing, so a shell's `$USER` is lost.
-const NEED_KEY: [&str; 9] = [
+const NEED_KEY: [&str; 8] = [
     "CONTEXT",
     "DISK",
-    "FILE",
     "GRAPHICS",
     "IMAGE",
     "NETWORK",
@@ -45,41 +54,85 @@ pub(super) struct Alteration {
     pub(super) is_certain: bool,
 }
 
-struct Variable<'a> {
-    /// Empty in `${a}` and `$(a)`, with which oned refuses the guest.
-    name: &'a str,
-    has_key: bool,
-}
-
 pub(super) fn check(template: &Declared, secrets: &Secrets) -> Vec<Alteration> {
     let mut alterations = Vec::new();
-    for (key, text) in vectors(template, CONTEXT).into_iter().flatten() {
-        let variables = variables(text);
-        let unknown: Vec<_> = variables
-            .iter()
-            .filter(|variable| !is_attribute(variable, template))
-            .collect();
-        let is_secret = secrets.0.contains(text);
-        // Only in a script can a Secret's author have meant an attribute.
-        let message = if is_secret && !variables.is_empty() && (key != START_SCRIPT || !unknown.is_empty()) {
-            "comes from a Secret whose value has a $, which OpenNebula would replace for the guest".to_owned()
-        } else if unknown.iter().any(|variable| variable.name.is_empty()) {
-            "has a $ without a name, with which OpenNebula creates no guest".to_owned()
-        } else if let Some(first) = unknown.first() {
-            format!(
-                "has ${}, which OpenNebula removes unless the guest has such an attribute",
-                first.name
-            )
-        } else {
-            continue;
-        };
-        alterations.push(Alteration {
-            path: format!("{CONTEXT}.{key}"),
-            message: format!("{message}. {}", way_out(key)),
-            is_certain: is_secret,
-        });
+    for context in vectors(template, CONTEXT) {
+        let last_key = context.keys().map(String::as_str).chain([TARGET]).max();
+        for (key, text) in context.iter().filter(|(key, _)| *key != FILES_DS) {
+            let is_secret = secrets.0.contains(text);
+            let value = Value {
+                key,
+                text,
+                is_secret,
+                is_last: last_key == Some(key),
+            };
+            alterations.extend(value.problem(template).map(|message| Alteration {
+                path: format!("{CONTEXT}.{key}"),
+                message,
+                is_certain: is_secret,
+            }));
+        }
     }
     alterations
+}
+
+struct Value<'a> {
+    key: &'a str,
+    text: &'a str,
+    is_secret: bool,
+    /// Whether it ends the joined text.
+    is_last: bool,
+}
+
+impl Value<'_> {
+    fn problem(&self, template: &Declared) -> Option<String> {
+        let way_out = way_out(self.key);
+        let scan = variables::scan(self.text);
+        let of_variables =
+            (scan.variables.iter()).find_map(|variable| problem_of_variable(variable, template, &way_out));
+        // The first letter of the next separator can complete one.
+        let problem = if format!("{}@", self.text).contains(SEPARATOR) {
+            Some(format!("has {SEPARATOR}, at which OpenNebula cuts it. {way_out}"))
+        } else if scan.has_open_escape && self.is_last {
+            Some(format!(
+                "ends with a backslash, which OpenNebula removes. {way_out}"
+            ))
+        } else {
+            of_variables
+        };
+        if !self.is_secret {
+            return problem;
+        }
+        // Only in a script can a Secret's author have meant an attribute.
+        let has_unmeant_variable = self.key != START_SCRIPT && !scan.variables.is_empty();
+        (problem.is_some() || has_unmeant_variable).then(|| {
+            format!(
+                "comes from a Secret whose value OpenNebula would change for the guest, as it does with each $word. {way_out}"
+            )
+        })
+    }
+}
+
+fn problem_of_variable(variable: &Variable<'_>, template: &Declared, way_out: &str) -> Option<String> {
+    let name = variable.name;
+    let problem = if name.is_empty() {
+        format!("has a $ without a name, with which OpenNebula creates no guest. {way_out}")
+    } else if variable.ending == Ending::Invalid {
+        format!(
+            "has ${name} in a form with which OpenNebula creates no guest. \
+             If you mean an attribute, write it in quotes, as \"$NAME\" or \"$NIC[IP, NETWORK=\"my-net\"]\". {way_out}"
+        )
+    } else if !is_attribute(variable, template) {
+        format!("has ${name}, which OpenNebula removes unless the guest has such an attribute. {way_out}")
+    } else if variable.ending == Ending::LineBreak {
+        format!(
+            "has ${name} at the end of a line, where OpenNebula removes the line break or creates no guest. \
+             Put the variable in quotes"
+        )
+    } else {
+        return None;
+    };
+    Some(problem)
 }
 
 /// The guest's context packages decode these keys.
@@ -92,29 +145,11 @@ fn way_out(key: &str) -> String {
     }
 }
 
-fn variables(text: &str) -> Vec<Variable<'_>> {
-    let mut found = Vec::new();
-    let mut letters = text.char_indices();
-    while let Some((index, letter)) = letters.next() {
-        if letter == '\\' {
-            letters.next();
-        } else if letter == '$' {
-            let rest = &text[index + 1..];
-            let end = rest.find(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
-            let (name, after) = rest.split_at(end.unwrap_or(rest.len()));
-            found.push(Variable {
-                name,
-                has_key: after.starts_with('['),
-            });
-        }
-    }
-    found
-}
-
 fn is_attribute(variable: &Variable<'_>, template: &Declared) -> bool {
     let name = variable.name.to_ascii_uppercase();
-    if NEED_KEY.contains(&name.as_str()) {
-        return variable.has_key;
+    let needs_key = NEED_KEY.contains(&name.as_str()) || !vectors(template, &name).is_empty();
+    if needs_key || variable.has_key {
+        return needs_key && variable.has_key;
     }
     OF_EVERY_GUEST.contains(&name.as_str())
         || template.attributes.contains_key(&name)

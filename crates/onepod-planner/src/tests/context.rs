@@ -3,8 +3,9 @@
 use super::*;
 
 fn plan_with(key: &str, value: &str, secret: &str) -> Plan {
-    let template =
-        format!("{{ROLE: web, USER_INPUTS: {{SIZE: 'M|text|Size'}}, CONTEXT: {{{key}: {value}}}}}");
+    let template = format!(
+        "{{ROLE: web, OS: {{ARCH: x86_64}}, USER_INPUTS: {{SIZE: 'M|text|Size'}}, CONTEXT: {{{key}: {value}}}}}"
+    );
     let yaml = format!("cloud: {{templates: {{it: {template}, other: {{CPU: 1}}}}}}");
     let declaration = Declaration::parse(&yaml, &|_, _| Ok(secret.to_owned())).unwrap();
     let plan = plan(&declaration, &state(""), Options::default()).unwrap();
@@ -31,6 +32,23 @@ fn a_word_that_is_no_attribute_gets_a_warning_with_the_way_out() {
             None,
         ),
         (r"echo \$a", None),
+        (r"echo $NAME\$a", Some("has $a,")),
+        ("echo $OS", Some("has $OS,")),
+        ("echo $NAME[0]", Some("has $NAME,")),
+        (
+            r#"echo $OS[ARCH] $NAME$VMID $NAMEé $NIC[ IP, NETWORK = "a ] b" ]"#,
+            None,
+        ),
+        ("echo $NAME, hello", Some("has $NAME in a form with which")),
+        ("[ $ROLE = web ]", Some("has $ROLE in a form with which")),
+        ("[ -n $NAME ]", Some("has $NAME in a form with which")),
+        ("echo $NIC[IP]x", Some("has $NIC in a form with which")),
+        (
+            "echo $NIC[IP, NETWORK=my-net]",
+            Some("has $NIC in a form with which"),
+        ),
+        (r#"[ "$ROLE" = "$NIC[IP, NETWORK="my-net"]" ]"#, None),
+        ("echo a@^_^@b", Some("at which OpenNebula cuts it")),
     ] {
         let plan = plan_with("START_SCRIPT", &format!("'{script}'"), "");
         assert!(
@@ -48,6 +66,28 @@ fn a_word_that_is_no_attribute_gets_a_warning_with_the_way_out() {
 }
 
 #[test]
+fn an_attribute_at_the_end_of_a_line_gets_a_warning() {
+    for script in [r#""rm /srv/$NAME\n/bin/true""#, r#""echo $USER[NAME]\nls""#] {
+        let plan = plan_with("START_SCRIPT", script, "");
+        expect_warning(&plan, "at the end of a line");
+        expect_warning(&plan, "Put the variable in quotes");
+    }
+    for script in [r#""rm \"/srv/$NAME\"\n/bin/true""#, r#""ls\necho $NAME\n""#] {
+        assert_eq!(
+            plan_with("START_SCRIPT", script, "").warnings,
+            [""; 0],
+            "{script}"
+        );
+    }
+}
+
+#[test]
+fn the_files_of_a_context_have_their_own_syntax() {
+    let files = r#"'$FILE[IMAGE_ID=1] $FILE[IMAGE="a", IMAGE_UNAME=anna]'"#;
+    assert_eq!(plan_with("FILES_DS", files, "").warnings, [""; 0]);
+}
+
+#[test]
 fn a_secret_that_would_change_holds_only_its_template_and_is_not_shown() {
     for (key, secret, is_refused) in [
         ("PASSWORD", "Blue$Sky42", true),
@@ -56,7 +96,14 @@ fn a_secret_that_would_change_holds_only_its_template_and_is_not_shown() {
         ("CRYPTED_PASSWORD", "$6$Blue$Sky", true),
         ("START_SCRIPT", "echo Blue $Sky", true),
         ("START_SCRIPT", "echo Blue $NAME", false),
+        ("START_SCRIPT", "echo Blue $NAME\n/bin/Sky", true),
+        ("START_SCRIPT", "echo $NAME, Blue", true),
         ("PASSWORD", r"Blue\$Sky42", false),
+        ("PASSWORD", "Blue@^_^@Sky", true),
+        ("PASSWORD", "Blue@^_^", true),
+        ("PASSWORD", r"Blue\", false),
+        ("VNC_PASSWORD", r"Blue\", true),
+        ("VNC_PASSWORD", r"Blue\\", false),
     ] {
         let plan = plan_with(key, "{secretKeyRef: {name: a, key: b}}", secret);
         let [template, other] = &plan.changes[..] else {
@@ -68,7 +115,11 @@ fn a_secret_that_would_change_holds_only_its_template_and_is_not_shown() {
             "{secret}"
         );
         let shown = format!("{:?} {:?}", template.hold, plan.warnings);
-        assert_eq!(shown.contains(&format!("{key}_BASE64")), is_refused, "{shown}");
+        let way_out = match key {
+            "VNC_PASSWORD" => "decode it in the guest".to_owned(),
+            _ => format!("{key}_BASE64"),
+        };
+        assert_eq!(shown.contains(&way_out), is_refused, "{shown}");
         assert!(!shown.contains("Blue") && !shown.contains("Sky"), "{shown}");
     }
 }

@@ -96,6 +96,7 @@ const FAULTS: &str = "\
     | test(=declared::guests::a_dollar_in_a_context_changes_nothing_silently) \
     | test(=declared::guests::a_private_security_group) \
     | test(=declared::guests::a_tightened_network) \
+    | test(=declared::guests::the_warnings_about_a_context_agree_with_oned) \
     | test(=declared::guests::units_and_numbers) \
     | test(=declared::meaning::corrections_arrive) \
     | test(=declared::tenants::two_tenants) \

@@ -1,5 +1,7 @@
 //! "As declared" is true for the guests of a tenant.
 
+use serde_json::json;
+
 use super::meaning::{apply, texts, wait_for_vm, with_dummy_driver};
 use super::*;
 
@@ -194,6 +196,53 @@ fn a_dollar_in_a_context_changes_nothing_silently(bed: &mut TestBed) -> Result<(
     if !bed.has_real_packages_for("the variables of a context") {
         return Ok(());
     }
+    let guest = guest_of_desktop(bed)?;
+    let context = ["SET_HOSTNAME", "START_SCRIPT", "ESCAPED"].map(|name| texts(&guest, name).concat());
+    ensure!(context == ["guest", "cp  /saved", "a\\$b"], "{context:?}");
+    Ok(())
+}
+
+/// The plan warns about exactly those texts that the guest does not get as they are, apart from its name.
+#[fault]
+fn the_warnings_about_a_context_agree_with_oned(bed: &mut TestBed) -> Result<()> {
+    const TEXTS: [&str; 14] = [
+        "rm /srv/$NAME\n/bin/true",
+        "echo $NAME\nls",
+        "echo \"$NAME\"\nls",
+        "$NAME, hello",
+        "[ $NAME = web ]",
+        "[ \"$NAME\" = web ]",
+        "$NAME$NAME-1",
+        "$NAME[0]",
+        "$NAME\\$a",
+        "$NAME\\",
+        "a\\",
+        "a\\\\",
+        "a@^_^@b",
+        "a@^_b",
+    ];
+    if !bed.has_real_packages_for("the variables of a context") {
+        return Ok(());
+    }
+    let (front_end, _) = start(bed)?;
+    for text in TEXTS {
+        let template = json!({"CPU": 1, "MEMORY": 64, "CONTEXT": {"VALUE": text}});
+        let declaration = json!({"cloud": {"templates": {"desktop": template}}});
+        let has_warning = apply(bed, &front_end, &declaration.to_string())?.contains("CONTEXT.VALUE ");
+        let received = guest_of_desktop(bed).map(|guest| texts(&guest, "VALUE").concat());
+        let arrives = received
+            .as_ref()
+            .is_ok_and(|value| *value == text.replace("$NAME", "guest"));
+        ensure!(
+            has_warning != arrives,
+            "{text:?}: warning: {has_warning}, oned: {received:?}"
+        );
+    }
+    Ok(())
+}
+
+/// Instantiates the template `desktop` on hold, and returns the XML of that guest, whose name is `guest`.
+fn guest_of_desktop(bed: &TestBed) -> Result<String> {
     let on_hold = [
         Int(id(bed, "template", "desktop")?),
         Text("guest"),
@@ -202,8 +251,5 @@ fn a_dollar_in_a_context_changes_nothing_silently(bed: &mut TestBed) -> Result<(
         Bool(false),
     ];
     let vm = bed.call("one.template.instantiate", &on_hold)?.parse()?;
-    let guest = bed.call("one.vm.info", &[Int(vm)])?;
-    let context = ["SET_HOSTNAME", "START_SCRIPT", "ESCAPED"].map(|name| texts(&guest, name).concat());
-    ensure!(context == ["guest", "cp  /saved", "a\\$b"], "{context:?}");
-    Ok(())
+    bed.call("one.vm.info", &[Int(vm)])
 }
