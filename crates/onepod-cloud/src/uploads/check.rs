@@ -75,27 +75,38 @@ impl Upload<'_> {
         match (compression, payload) {
             (_, Payload::Dependent(reference)) => Err(convert(&format!("the disk has {reference}"))),
             (_, Payload::Markup) => Ok(Some(
-                "the file is an XML or HTML document, from which no guest can boot. If you want the disk that it describes, upload that"
+                "the file is an XML or HTML document, from which no guest can boot. \
+                 If you want the disk that it describes, upload that"
                     .to_owned(),
             )),
             (_, Payload::Packed(packing)) => {
                 let problem = self.about_archive(*compression, packing);
                 let is_seen = compression.is_none() || is_unpacked;
- if packing.becomes_folder() && is_seen && self.datastore.downloads_to_file() { Err(problem) } else { Ok(Some(problem)) }
+                if packing.becomes_folder() && is_seen && self.datastore.downloads_to_file() {
+                    Err(problem)
+                } else {
+                    Ok(Some(problem))
+                }
             }
             (_, Payload::Damaged(complaint)) => {
                 let problem = format!("the file cannot be unpacked ({complaint}). Download it again");
-                if is_unpacked { Err(problem) } else { Ok(Some(problem)) }
+                if is_unpacked {
+                    Err(problem)
+                } else {
+                    Ok(Some(problem))
+                }
             }
             _ if !self.datastore.has_known_driver() => Ok(None),
             (Some(packing), _) if !self.datastore.decompresses() => Ok(Some(format!(
-                "the file is {}, and the datastore {datastore} unpacks nothing, so no guest can boot from it. {}",
+                "the file is {}, and the datastore {datastore} unpacks nothing, \
+                 so no guest can boot from it. {}",
                 packing.description,
                 self.advice_to_unpack(packing)
             ))),
-            (_, Payload::Unmeasurable(complaint)) => {
-                Err(convert(&format!("OpenNebula cannot import this kind of disk: it reads only the first 64 KiB for the size, which are too few ({complaint})")))
-            }
+            (_, Payload::Unmeasurable(complaint)) => Err(convert(&format!(
+                "OpenNebula cannot import this kind of disk: \
+                 it reads only the first 64 KiB for the size, which are too few ({complaint})"
+            ))),
             (_, Payload::Foreign { .. }) if self.datastore.converts(self.image_type) => Ok(None),
             (_, Payload::Foreign { format, is_writable }) => {
                 let problem = format!("the datastore {datastore} does not convert the format {format}");
