@@ -129,18 +129,31 @@ pub(crate) async fn request_data(
         .map(drop)
 }
 
+/// What has become of a repair that has not failed.
+pub(crate) enum Repaired {
+    Done,
+    /// The host's state has changed since the look that asked for the repair.
+    Obsolete,
+}
+
 /// Makes monitord start the agent now, which it does only for a host that was offline. The note has room for one host at a time.
-pub(crate) async fn restart_agent(id: i32, client: &Client, paths: &Paths) -> Result<(), BoxError> {
+pub(crate) async fn restart_agent(host: &Host, client: &Client, paths: &Paths) -> Result<Repaired, BoxError> {
+    let id = host.id;
     finish_restart(client, paths).await?;
     let note = match pool::state(client, id).await? {
-        HostState::Offline => return Ok(()),
+        HostState::Offline => return Ok(Repaired::Obsolete),
+        // monitord has started an agent since the look, and a restart would end that agent.
+        state @ (HostState::Init | HostState::Monitored) if state != host.state => {
+            return Ok(Repaired::Obsolete);
+        }
         HostState::Disabled => format!("{id}{DISABLED}"),
         _ => id.to_string(),
     };
     files::write(&paths.restarted_host(), note.as_bytes(), 0o600)?;
     client.host_status(id, host::Status::Offline).await?;
     client.host_status(id, parse_note(&note).1).await?;
-    Ok(files::remove(&paths.restarted_host())?)
+    files::remove(&paths.restarted_host())?;
+    Ok(Repaired::Done)
 }
 
 /// Returns a host to service that an interrupted restart has left offline, where it would look like the choice of an operator.

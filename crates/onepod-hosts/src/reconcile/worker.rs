@@ -15,13 +15,14 @@ use super::pod::Pod;
 use super::report::HostReport;
 use super::requests::look_again;
 use super::{Cloud, Shared};
+use crate::HostState;
 use crate::check::lag::Symptoms;
 use crate::check::{Check, FrontEnd};
 use crate::fencing::policy::Silence;
 use crate::fencing::witnesses::{Contact, Doubt};
 use crate::fencing::{Attempt, Resumed, Unfinished};
 use crate::pool::Member;
-use crate::{HostState, repair};
+use crate::repair::{self, Repaired};
 
 /// Switching this timer off also stops the repairs.
 const TIMER: &str = "sync-hosts";
@@ -187,7 +188,13 @@ impl Worker<'_> {
                 ),
             };
             match self.apply(*repair, member, front_end).await {
-                Ok(()) => {
+                Ok(Repaired::Obsolete) => {
+                    tracing::info!(
+                        "hosts: {name} has changed its state, so its monitoring agent is not restarted"
+                    );
+                    self.report.changes_state = true;
+                }
+                Ok(Repaired::Done) => {
                     tracing::info!("hosts: {name} {result}");
                     self.report.changes_state |= matches!(repair, Repair::RestartAgent | Repair::RequestData);
                     self.report.has_copied |= *repair == Repair::CopyDrivers;
@@ -208,23 +215,29 @@ impl Worker<'_> {
         }
     }
 
-    async fn apply(&self, repair: Repair, member: &Member, front_end: &FrontEnd) -> Result<(), BoxError> {
+    async fn apply(
+        &self,
+        repair: Repair,
+        member: &Member,
+        front_end: &FrontEnd,
+    ) -> Result<Repaired, BoxError> {
         let Shared { paths, tools, .. } = self.shared;
         let (host, directory) = (&member.host, front_end.directories.drivers());
         match repair {
             Repair::CopyDrivers => {
                 repair::copy_drivers(&host.name.parse()?, directory, paths, tools).await?;
-                repair::stop_old_agents(host, directory, tools).await
+                repair::stop_old_agents(host, directory, tools).await?;
             }
             Repair::RestartAgent => {
                 repair::stop_old_agents(host, directory, tools).await?;
                 let _restart = self.shared.restart.acquire().await;
-                repair::restart_agent(host.id, &self.shared.log_in().await?, paths).await
+                return repair::restart_agent(host, &self.shared.log_in().await?, paths).await;
             }
-            Repair::ForgetStates => repair::forget_states(host, directory, tools).await,
-            Repair::RequestData => repair::request_data(member, front_end, tools).await,
-            Repair::SetRoute => repair::set_route(host, front_end, paths, tools).await,
+            Repair::ForgetStates => repair::forget_states(host, directory, tools).await?,
+            Repair::RequestData => repair::request_data(member, front_end, tools).await?,
+            Repair::SetRoute => repair::set_route(host, front_end, paths, tools).await?,
         }
+        Ok(Repaired::Done)
     }
 
     fn unfinished(&self) -> Unfinished {

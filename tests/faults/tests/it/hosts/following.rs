@@ -156,3 +156,35 @@ fn an_ordinary_restart_keeps_the_agent_and_gets_data(bed: &mut TestBed) -> Resul
     ensure!(hosts.first.run(FIND_AGENT)? == agent, "the agent was replaced");
     Ok(())
 }
+
+/// The agent starts only when the front-end has decided to restart it, and the restart goes on only when the host is monitored.
+/// Each restart begins with `stop-old-clients.sh`, which reads the processes with `mapfile`.
+const SLOW_START: &str = r#"cat >/etc/slow-start <<'END'
+await() { until [ -e "$1" ]; do sleep 0.2; done; }
+case $0 in *monitord-client_control.sh) await /tmp/decided ;; esac
+mapfile() { if [ "$id" ] && [ "$directory" ]; then touch /tmp/decided; await /tmp/monitored; fi; builtin mapfile "$@"; }
+END
+echo BASH_ENV=/etc/slow-start >>/etc/environment"#;
+
+#[fault]
+fn an_agent_that_starts_slowly_is_kept(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("the monitoring agent") {
+        return Ok(());
+    }
+    bed.pod.set("ONEPOD_DISABLE", "fireedge,guacd,oneflow");
+    let hosts = Hosts::beside(bed, 60, 1)?;
+    let front_end = bed.start_services()?;
+    let host = &hosts.first;
+    host.run(&front_end.run(&["onepod", "host", "join-script"])?)?;
+    host.run(SLOW_START)?;
+    let qemu = Text("qemu");
+    bed.call("one.host.allocate", &[Text(&host.address), qemu, qemu, Int(-1)])?;
+    wait_for(bed, "host", 0, ("STATE", "2"))?;
+    let agent = host.run(FIND_AGENT)?;
+
+    host.run("test -e /tmp/decided && touch /tmp/monitored")?;
+    front_end.run_timer("sync-hosts")?.success()?;
+    expect(&front_end.output(), &["its monitoring agent is not restarted"])?;
+    ensure!(host.run(FIND_AGENT)? == agent, "the agent was replaced");
+    Ok(())
+}
