@@ -59,6 +59,7 @@ mod moved;
 mod needs;
 mod nodes;
 mod operations;
+mod pages;
 mod plugin;
 mod pod;
 mod pyone;

@@ -155,7 +155,7 @@ impl Failure {
 fn drain_command(release: &Release, pod: &Pod, index: usize) -> Result<()> {
     let mut shell = Shell::new(release)?;
     shell.variables.push(("NODE", node(pod)?.to_owned()));
-    let blocks = blocks(PAGE, "### Drain a node")?;
+    let blocks = blocks(PAGE, "## Drain a node")?;
     let mut commands = blocks.iter().filter(|(language, _)| language.is_empty());
     shell
         .run(&commands.nth(index).context("the page has no such command")?.1)
