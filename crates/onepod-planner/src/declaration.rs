@@ -48,9 +48,13 @@ impl Declaration {
         }
     }
 
-    /// What is accepted although it may not be meant, as far as the file alone shows: a line each.
+    /// What is accepted although it may not be meant, and the objects that a plan will hold, as far as the file alone shows: a line each.
     pub fn warnings(&self) -> Vec<String> {
-        [self.warnings_of_values(), self.overlaps.clone()].concat()
+        let held = self.objects.iter().filter_map(|((kind, name), declared)| {
+            let reason = declared.altered_secret.as_ref()?;
+            Some(format!("{} is not applied: {reason}", kind.path(name)))
+        });
+        [held.collect(), self.warnings_of_values(), self.overlaps.clone()].concat()
     }
 
     /// The warnings that hold whatever exists in OpenNebula.

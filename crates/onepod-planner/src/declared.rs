@@ -25,7 +25,7 @@ pub(crate) struct Declared {
     pub(crate) driver: Option<String>,
     /// The mistake for which a quota is not applied.
     pub(crate) invalid_quota: Option<String>,
-    /// Why a template is not applied: its guests would not get the value of a Secret.
+    /// Why a template is not applied: its guests would not get the value of a Secret, or oned's error would show that value.
     pub(crate) altered_secret: Option<String>,
 }
 

@@ -4,13 +4,20 @@
 
 mod variables;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
 use crate::attributes::{Item, Vector};
 use crate::declared::{Declared, Wanted};
 use crate::secrets::Secrets;
-use variables::{Ending, Variable};
+use variables::{Ending, Scan, Variable};
 
 const CONTEXT: &str = "CONTEXT";
 const START_SCRIPT: &str = "START_SCRIPT";
+/// The suffix of a key whose value is in Base64.
+const ENCODED: &str = "_BASE64";
+/// The guest's context packages know these keys with that suffix too.
+const DECODED_BY_GUESTS: [&str; 3] = [START_SCRIPT, "PASSWORD", "CRYPTED_PASSWORD"];
 /// oned takes it out first, and reads its `$FILE[…]` by other rules.
 const FILES_DS: &str = "FILES_DS";
 /// oned adds it to each context before it joins the values in the order of their keys.
@@ -44,104 +51,137 @@ const NEED_KEY: [&str; 8] = [
     "USER",
 ];
 
-/// A value that the guest would not get as it is declared.
+/// A value that the guest would not get as it is meant.
 pub(super) struct Alteration {
     /// Below the template, such as `CONTEXT.PASSWORD`.
     pub(super) path: String,
     /// It shows no part of a Secret.
     pub(super) message: String,
     /// Whether the template must not be applied. A `$word` in plain text may be an attribute that tenants add when they instantiate.
-    pub(super) is_certain: bool,
+    pub(super) harms_secret: bool,
 }
 
 pub(super) fn check(template: &Declared, secrets: &Secrets) -> Vec<Alteration> {
     let mut alterations = Vec::new();
     for context in vectors(template, CONTEXT) {
         let last_key = context.keys().map(String::as_str).chain([TARGET]).max();
+        let has_secret = context.values().any(|text| secrets.0.contains(text));
         for (key, text) in context.iter().filter(|(key, _)| *key != FILES_DS) {
-            let is_secret = secrets.0.contains(text);
             let value = Value {
+                template,
                 key,
                 text,
-                is_secret,
+                scan: variables::scan(text),
+                is_secret: secrets.0.contains(text),
                 is_last: last_key == Some(key),
             };
-            alterations.extend(value.problem(template).map(|message| Alteration {
+            let (problem, harms_secret) = if value.changes_secret() {
+                let problem = "comes from a Secret whose value OpenNebula would change for the guest, as it does with each $word";
+                (problem.to_owned(), true)
+            } else if let Some(refusal) = value.refusal() {
+                // oned quotes the whole context in its error and in its log.
+                (refusal, has_secret)
+            } else if let Some(problem) = value.change().or_else(|| value.missing_encoding()) {
+                (problem, false)
+            } else {
+                continue;
+            };
+            alterations.push(Alteration {
                 path: format!("{CONTEXT}.{key}"),
-                message,
-                is_certain: is_secret,
-            }));
+                message: format!("{problem}. {}", value.way_out()),
+                harms_secret,
+            });
         }
     }
     alterations
 }
 
 struct Value<'a> {
+    template: &'a Declared,
     key: &'a str,
     text: &'a str,
+    scan: Scan<'a>,
     is_secret: bool,
     /// Whether it ends the joined text.
     is_last: bool,
 }
 
 impl Value<'_> {
-    fn problem(&self, template: &Declared) -> Option<String> {
-        let way_out = way_out(self.key);
-        let scan = variables::scan(self.text);
-        let of_variables =
-            (scan.variables.iter()).find_map(|variable| problem_of_variable(variable, template, &way_out));
-        // The first letter of the next separator can complete one.
-        let problem = if format!("{}@", self.text).contains(SEPARATOR) {
-            Some(format!("has {SEPARATOR}, at which OpenNebula cuts it. {way_out}"))
-        } else if scan.has_open_escape && self.is_last {
-            Some(format!(
-                "ends with a backslash, which OpenNebula removes. {way_out}"
-            ))
-        } else {
-            of_variables
-        };
-        if !self.is_secret {
-            return problem;
-        }
-        // Only in a script can a Secret's author have meant an attribute.
-        let has_unmeant_variable = self.key != START_SCRIPT && !scan.variables.is_empty();
-        (problem.is_some() || has_unmeant_variable).then(|| {
-            format!(
-                "comes from a Secret whose value OpenNebula would change for the guest, as it does with each $word. {way_out}"
-            )
+    /// Why oned would create no guest.
+    fn refusal(&self) -> Option<String> {
+        self.scan.variables.iter().find_map(|variable| match variable.name {
+            "" => Some("has a $ without a name, with which OpenNebula creates no guest".to_owned()),
+            name if variable.ending == Ending::Invalid => Some(format!(
+                "has ${name} before text that OpenNebula takes for a part of that variable, so it creates no guest"
+            )),
+            _ => None,
         })
     }
-}
 
-fn problem_of_variable(variable: &Variable<'_>, template: &Declared, way_out: &str) -> Option<String> {
-    let name = variable.name;
-    let problem = if name.is_empty() {
-        format!("has a $ without a name, with which OpenNebula creates no guest. {way_out}")
-    } else if variable.ending == Ending::Invalid {
-        format!(
-            "has ${name} in a form with which OpenNebula creates no guest. \
-             If you mean an attribute, write it in quotes, as \"$NAME\" or \"$NIC[IP, NETWORK=\"my-net\"]\". {way_out}"
-        )
-    } else if !is_attribute(variable, template) {
-        format!("has ${name}, which OpenNebula removes unless the guest has such an attribute. {way_out}")
-    } else if variable.ending == Ending::LineBreak {
-        format!(
-            "has ${name} at the end of a line, where OpenNebula removes the line break or creates no guest. \
-             Put the variable in quotes"
-        )
-    } else {
-        return None;
-    };
-    Some(problem)
-}
-
-/// The guest's context packages decode these keys.
-fn way_out(key: &str) -> String {
-    match key {
-        START_SCRIPT | "PASSWORD" | "CRYPTED_PASSWORD" => {
-            format!("To keep the text as it is, declare it in Base64 as {key}_BASE64")
+    /// What the guest would lose.
+    fn change(&self) -> Option<String> {
+        // The first letter of the next separator can complete one.
+        if format!("{}@", self.text).contains(SEPARATOR) {
+            return Some(format!("has {SEPARATOR}, at which OpenNebula cuts it"));
         }
-        _ => "To keep the text as it is, declare it in Base64, and decode it in the guest".to_owned(),
+        if self.scan.has_open_escape && self.is_last {
+            return Some("ends with a backslash, which OpenNebula removes".to_owned());
+        }
+        self.scan.variables.iter().find_map(|variable| {
+            let name = variable.name;
+            if is_attribute(variable, self.template) {
+                (variable.ending == Ending::LineBreak).then(|| {
+                    format!("has ${name} at the end of a line, where OpenNebula removes the line break")
+                })
+            } else {
+                Some(format!(
+                    "has ${name}, which OpenNebula removes unless the guest has such an attribute"
+                ))
+            }
+        })
+    }
+
+    /// Only in a script can a Secret's author have meant an attribute.
+    fn may_have_attributes(&self) -> bool {
+        !self.is_secret || self.key == START_SCRIPT
+    }
+
+    fn changes_secret(&self) -> bool {
+        let has_unmeant_variable = !self.may_have_attributes() && !self.scan.variables.is_empty();
+        self.is_secret && (has_unmeant_variable || self.refusal().is_some() || self.change().is_some())
+    }
+
+    fn missing_encoding(&self) -> Option<String> {
+        let must_be_encoded = self.key.ends_with(ENCODED) && self.scan.variables.is_empty();
+        let without_line_breaks = self.text.replace('\n', "");
+        (must_be_encoded && STANDARD.decode(without_line_breaks).is_err())
+            .then(|| "is not valid Base64".to_owned())
+    }
+
+    fn way_out(&self) -> String {
+        let key = self.key;
+        let variables = &self.scan.variables;
+        let is_meant =
+            |variable: &&Variable<'_>| self.may_have_attributes() && is_attribute(variable, self.template);
+        let attributes = variables.iter().filter(is_meant).count();
+        if key.ends_with(ENCODED) {
+            return "Encode the value with `base64`".to_owned();
+        }
+        // An earlier apply may have stored the key, and only an empty text removes it.
+        let encode = if DECODED_BY_GUESTS.contains(&key) {
+            format!("To keep the text as it is, declare it in Base64 as {key}{ENCODED}, and {key} as \"\"")
+        } else {
+            "To keep the text as it is, declare it in Base64, and decode it in the guest".to_owned()
+        };
+        if attributes == 0 {
+            encode
+        } else if attributes == variables.len()
+            && variables.iter().any(|variable| variable.ending != Ending::Plain)
+        {
+            "Put each variable in quotes, as in \"$NAME\" and \"$NIC[IP, NETWORK=\"my-net\"]\"".to_owned()
+        } else {
+            format!("{encode}. An attribute then needs its own key in CONTEXT, such as VM_NAME: $NAME")
+        }
     }
 }
 

@@ -224,9 +224,10 @@ impl Reader<'_> {
     /// An earlier release may have run with such a template, so it holds up no other object.
     fn check_context(&mut self, path: &str, template: &mut Declared) {
         for alteration in super::context::check(template, &self.declaration.secrets) {
-            self.warn(&format!("{path}.{}", alteration.path), &alteration.message);
-            if alteration.is_certain {
+            if alteration.harms_secret && template.altered_secret.is_none() {
                 template.altered_secret = Some(format!("{} {}", alteration.path, alteration.message));
+            } else {
+                self.warn(&format!("{path}.{}", alteration.path), &alteration.message);
             }
         }
     }

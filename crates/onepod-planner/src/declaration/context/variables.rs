@@ -19,9 +19,9 @@ pub(super) struct Variable<'a> {
 #[derive(PartialEq, Eq)]
 pub(super) enum Ending {
     Plain,
-    /// oned drops the line break, and reads the next line as a part of the variable.
+    /// oned drops the line break.
     LineBreak,
-    /// oned takes what follows for a part of the variable, and refuses the guest.
+    /// oned takes what follows for a part of the variable, even on the next line, and refuses the guest.
     Invalid,
 }
 
@@ -36,14 +36,14 @@ pub(super) fn scan(text: &str) -> Scan<'_> {
             continue;
         }
         let (name, after_name) = split_word(after_sign);
-        let after_key = strip_key(after_name);
-        rest = after_key.unwrap_or(after_name);
+        rest = strip_key(after_name).unwrap_or(after_name);
         scan.variables.push(Variable {
             name,
-            has_key: after_key.is_some(),
+            has_key: after_name.starts_with('['),
             ending: ending(rest),
         });
         // oned copies the character that ends a variable, so a backslash there escapes nothing.
+        rest = rest.trim_start_matches('\n');
         if !rest.starts_with('$') {
             rest = without_first_character(rest);
         }
@@ -52,10 +52,9 @@ pub(super) fn scan(text: &str) -> Scan<'_> {
 }
 
 fn ending(after_variable: &str) -> Ending {
-    let continues = after_variable.starts_with(|letter| letter == '[' || is_in_word(letter))
-        || after_variable
-            .trim_start_matches(BLANKS)
-            .starts_with(['=', ',', ']']);
+    let next = after_variable.trim_start_matches('\n');
+    let continues = next.starts_with(|letter| letter == '[' || is_in_word(letter))
+        || next.trim_start_matches(BLANKS).starts_with(['=', ',', ']']);
     if continues {
         Ending::Invalid
     } else if after_variable.starts_with('\n') {
