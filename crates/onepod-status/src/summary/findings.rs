@@ -435,14 +435,19 @@ fn backups(status: &Status, now: Timestamp) -> Vec<Finding> {
 }
 
 fn declared(status: &Status) -> Option<Finding> {
-    let state = status.declared.as_ref()?.state;
-    let severity = match state {
+    let declared = status.declared.as_ref()?;
+    let severity = match declared.state {
         DeclaredState::InSync => return None,
         DeclaredState::Invalid | DeclaredState::Failed | DeclaredState::Drifted => Warning,
         DeclaredState::Pending | DeclaredState::Blocked | DeclaredState::Paused => Notice,
     };
-    Some(severity.finding(format!(
-        "The cloud is not as declared ({}). Run `onepod cloud plan`.",
-        state.name()
-    )))
+    let text = |cause: &str| {
+        let state = declared.state.name();
+        format!("The cloud is not as declared ({state}){cause}. Run `onepod cloud plan`.")
+    };
+    let of_worst = declared.objects.first().and_then(|worst| {
+        let reason = worst.reason.as_ref()?;
+        Some(text(&format!(": {}: {reason}", worst.path)))
+    });
+    Some(severity.finding(text("")).standalone(of_worst))
 }

@@ -2,6 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use onepod_os::format::count;
+use onepod_status::declared::DeclaredObjectView;
 use onepod_status::report::StatusReport;
 use onepod_status::summary::{Finding, Summary};
 use onepod_status::view::Status;
@@ -32,13 +33,17 @@ pub(super) fn render(report: &StatusReport, now: Timestamp, view: View) -> Strin
     }
     let zones = status.zones.iter().filter(|zone| zone.state != ZoneState::InSync);
     let is_news = |error: &&ErrorView| is_news(error, status, &summary, now);
+    let is_unsaid = |object: &DeclaredObjectView| {
+        let reason = object.reason.as_deref().unwrap_or_default();
+        !has_said(&summary, &format!(": {}: {reason}. ", object.path))
+    };
     tables::paragraphs([
         top,
         out_of_order(status, &summary, view),
         tables::datastores(status, view),
         tables::missing_files(report, view),
         tables::unused_image_files(&report.storage, view),
-        tables::declared_objects(status, view),
+        tables::declared_objects(status, is_unsaid, view),
         tables::zones(zones, view),
         tables::errors(status.errors.iter().filter(is_news), now, view),
         pointer_to_the_rest(status, now, view),

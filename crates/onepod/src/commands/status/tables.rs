@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use jiff::Timestamp;
 use onepod_os::format::{bytes, count, mebibytes, seconds, span};
-use onepod_status::declared::DeclaredState;
+use onepod_status::declared::{DeclaredObjectView, DeclaredState};
 use onepod_status::report::StatusReport;
 use onepod_status::storage::StorageView;
 use onepod_status::summary::{Finding, Severity, Summary};
@@ -413,17 +413,21 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
     let age = span(now.duration_since(declared.checked_at));
     format!(
         "Declared cloud: {state}, checked {age} ago\n{}",
-        declared_objects(status, view)
+        declared_objects(status, |_| true, view)
     )
 }
 
-/// The objects that are not as declared, and the warnings about the declaration.
-pub(super) fn declared_objects(status: &Status, view: View) -> String {
+/// The selected ones of the objects that are not as declared, and the warnings about the declaration.
+pub(super) fn declared_objects(
+    status: &Status,
+    is_selected: impl Fn(&DeclaredObjectView) -> bool,
+    view: View,
+) -> String {
     let Some(declared) = &status.declared else {
         return String::new();
     };
     let mut table = Table::new(["NOT AS DECLARED", "STATE", "REASON"], &[]);
-    for object in &declared.objects {
+    for object in declared.objects.iter().filter(|object| is_selected(object)) {
         let reason = object.reason.as_deref().unwrap_or_default();
         table.push([
             cell(&object.path),
@@ -439,7 +443,7 @@ pub(super) fn declared_objects(status: &Status, view: View) -> String {
     for warning in &status.declared_warnings {
         warnings.push([cell(warning)]);
     }
-    table.render(view) + &unlisted + &warnings.render(view)
+    paragraphs([table.render(view) + &unlisted, warnings.render(view)])
 }
 
 pub(super) fn zones<'a>(zones: impl IntoIterator<Item = &'a ZoneView>, view: View) -> String {

@@ -204,6 +204,22 @@ fn each_problem_is_on_the_screen_once() {
 }
 
 #[test]
+fn the_worst_declared_object_is_in_the_summary_and_the_others_follow() {
+    let object = |path, state, reason| json!({"path": path, "state": state, "reason": reason});
+    let objects = [
+        object("cloud.images.web2", "failed", "no space"),
+        object("cloud.images.web", "failed", "no space"),
+    ];
+    let declared = json!({"state": "failed", "checked_at": NOW, "differing": 2, "objects": objects});
+    let screen = on_a_terminal(&production(&json!({"declared": declared})), 100);
+    let second_line = screen.lines().nth(1).unwrap();
+    assert!(second_line.contains("cloud.images.web2: no space"), "{screen}");
+    for path in ["cloud.images.web2", "cloud.images.web "] {
+        assert_eq!(screen.matches(path).count(), 1, "{screen}");
+    }
+}
+
+#[test]
 fn a_pipe_has_the_standby_and_no_advice_twice() {
     let text = tables(&production(&json!({"only_node": "worker-1"})), None, false);
     assert!(text.contains("  Standby: opennebula-1 is ready\n"), "{text}");
