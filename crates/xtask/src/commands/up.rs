@@ -139,7 +139,7 @@ fn instructions(cluster: &Access) -> String {
         .replace("SUNSTONE", &sunstone)
         .replace("KUBECTL", &kubectl);
     let mut text = format!(
-        "\nOpenNebula is up.\n\n{commands}\nFor your own kubectl and Helm, and for the commands of the manual:\n\n  \
+        "\nOpenNebula is up.\n\n{commands}\nFor your own kubectl and Helm, and for the commands of the manual without their --namespace:\n\n  \
          export KUBECONFIG='{}' CHART=charts/opennebula\n  make install-plugin\n  kubectl opennebula status\n",
         cluster.kubeconfig.display().to_string().replace('\'', r"'\''")
     );
