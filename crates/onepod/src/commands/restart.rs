@@ -53,6 +53,16 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
 
 /// For a service, this returns when the old process has ended and the new one has been started.
 pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Result<Restarted, Failure> {
+    let done = request_silently(name, limit, paths).await?;
+    print(&format!("{}\n", describe(&done)));
+    Ok(done)
+}
+
+pub(super) async fn request_silently(
+    name: &str,
+    limit: Duration,
+    paths: &Paths,
+) -> Result<Restarted, Failure> {
     let path = format!("/restart/{}", escaped(name));
     let socket = paths.control();
     let answer = http::through(&socket, Method::POST, &path, limit);
@@ -71,10 +81,7 @@ pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Resul
         .into());
     }
     let answer = body(answer)?;
-    let done: Restarted =
-        serde_json::from_str(&answer).explain(|error| format!("cannot parse the pod's answer: {error}"))?;
-    print(&format!("{}\n", describe(&done)));
-    Ok(done)
+    Ok(serde_json::from_str(&answer).explain(|error| format!("cannot parse the pod's answer: {error}"))?)
 }
 
 pub(super) async fn wait_ready(
@@ -98,7 +105,7 @@ pub(super) async fn wait_ready(
     }
 }
 
-fn describe(done: &Restarted) -> String {
+pub(super) fn describe(done: &Restarted) -> String {
     let Restarted {
         name,
         kind,

@@ -60,7 +60,7 @@ pub(super) async fn replace_secret(paths: &Paths, show_progress: impl Fn(&str)) 
         .and_then(|service| service.pid);
     let request = paths.serveradmin_rotation();
     files::write(&request, b"", 0o600)?;
-    let outcome = restart::request("credentials", TIMEOUT, paths).await;
+    let outcome = reconcile(paths, &show_progress).await;
     let is_open = request.exists();
     files::remove(&request)?;
     outcome?;
@@ -73,6 +73,13 @@ pub(super) async fn replace_secret(paths: &Paths, show_progress: impl Fn(&str)) 
         restarted
             .map_err(|_| "serveradmin has a new secret, but Sunstone is not ready: see `onepod status`")??;
     }
+    Ok(())
+}
+
+/// Runs the task `credentials` now. It prints nothing itself, because a move's standard output belongs to the plugin.
+pub(super) async fn reconcile(paths: &Paths, show_progress: impl Fn(&str)) -> Result<(), Failure> {
+    let done = restart::request_silently("credentials", TIMEOUT, paths).await?;
+    show_progress(&restart::describe(&done));
     Ok(())
 }
 

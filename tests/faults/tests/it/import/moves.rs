@@ -1,4 +1,4 @@
-//! The guards of `onepod move` against the loss of a newer disk. The test takes the place of the plugin, and the old machine is a test
+//! The guards of `onepod move` against the loss of a newer disk, and its last step. The test takes the place of the plugin, and the old machine is a test
 //! host with systemd, rsync and a unit that only has oned's name. `hypervisors::moves` in tests/e2e moves a real cloud.
 
 use support::hypervisors::{Host, Hosts};
@@ -105,6 +105,19 @@ fn a_move_never_replaces_a_newer_disk(bed: &mut TestBed) -> Result<()> {
     expect_disk("newer")
 }
 
+#[fault]
+fn finish_replaces_a_secret_that_no_setting_gives(bed: &mut TestBed) -> Result<()> {
+    let hosts = Hosts::beside(bed, 9, 1)?;
+    let mut plugin = Plugin::new(bed, &hosts.first)?;
+    bed.pod.environment.remove("SERVERADMIN_SECRET_FILE");
+    plugin.run(bed, "move --yes")?;
+    let login = bed.pod.volume().join(".one/sunstone_auth");
+    let old_login = fs::read(&login)?;
+    plugin.expect_finish(bed)?;
+    ensure!(fs::read(&login)? != old_login, "serveradmin has kept its secret");
+    Ok(())
+}
+
 struct Plugin<'a> {
     old: &'a Host,
     archive: PathBuf,
@@ -164,6 +177,12 @@ impl<'a> Plugin<'a> {
                 _ => return Ok(shown + &output.stdout),
             };
         }
+    }
+
+    fn expect_finish(&mut self, bed: &mut TestBed) -> Result<()> {
+        let shown = self.run(bed, "finish")?;
+        ensure!(self.phase == "open", "the tenants are still out: {shown}");
+        expect(&shown, &["serveradmin has a new secret", "\ndone"])
     }
 
     fn set_phase(&mut self, bed: &mut TestBed, phase: &str) -> Result<()> {
