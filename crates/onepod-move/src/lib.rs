@@ -95,7 +95,11 @@ pub trait Pod {
     fn settings(&self) -> Result<Settings, BoxError>;
     /// Fails with the reason unless a front-end serves in this container.
     async fn expect_ready(&self) -> Result<(), BoxError>;
+    /// Whether oned refuses changes because its migration is not confirmed yet. That ends without the operator.
+    async fn is_provisional(&self) -> Result<bool, BoxError>;
     async fn log_in(&self) -> Result<Client, BoxError>;
+    /// Runs the task `credentials` now.
+    async fn reconcile_credentials(&self) -> Result<(), BoxError>;
     async fn rotate_serveradmin(&self) -> Result<(), BoxError>;
 }
 

@@ -28,7 +28,7 @@ impl<P: Pod> Move<'_, P> {
     /// It has no limit, because the migration of a large database has none. A start that fails ends the container, and this call.
     pub(crate) async fn await_start(&self) -> Result<(), BoxError> {
         let mut shown = Instant::now();
-        while let Err(reason) = self.pod.expect_ready().await {
+        while let Some(reason) = self.reason_to_wait().await? {
             if shown.elapsed() >= PROGRESS_INTERVAL {
                 self.pod.say(&format!("Waiting for OpenNebula: {reason}"));
                 shown = Instant::now();
@@ -44,6 +44,15 @@ impl<P: Pod> Move<'_, P> {
                 .say(&format!("OpenNebula is ready, {outage} after the stop"));
         }
         Ok(())
+    }
+
+    /// A pod is ready before it accepts changes, which the actions after the start need.
+    async fn reason_to_wait(&self) -> Result<Option<String>, BoxError> {
+        if let Err(reason) = self.pod.expect_ready().await {
+            return Ok(Some(reason.to_string()));
+        }
+        let reason = "after a migration, it accepts changes only when its Service leads to this pod";
+        Ok(self.pod.is_provisional().await?.then(|| reason.to_owned()))
     }
 
     pub(crate) async fn await_hosts(&self) -> Result<(), BoxError> {
@@ -112,8 +121,10 @@ impl<P: Pod> Move<'_, P> {
         }
         match self.settings.serveradmin_secret() {
             None => self.pod.rotate_serveradmin().await?,
-            // The first start has given OpenNebula the secret of the Secret, and has then written this file.
+            // The task gives OpenNebula the secret of the Secret, and then writes this file. It has failed for as long as oned refused
+            // changes, and its next attempt can be half a minute away.
             Some(secret) => {
+                self.pod.reconcile_credentials().await?;
                 let login = auth::read(&self.paths.auth_dir().join("sunstone_auth"))?;
                 if login.is_none_or(|login| login.password() != secret) {
                     return fail(

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use one_xmlrpc::Client;
+use onepod_cloud::quiesce::Until;
 use onepod_move::{Order, Pod};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::log::visible::visible;
@@ -81,12 +82,23 @@ impl Pod for ThisPod<'_> {
         fail(answer.body.trim().replace('\n', "; "))
     }
 
+    async fn is_provisional(&self) -> Result<bool, BoxError> {
+        let zone = self.log_in().await?.own_zone().await?;
+        Ok(!zone.is_enabled && Until::of(&zone) == Some(Until::Reachable))
+    }
+
     async fn log_in(&self) -> Result<Client, BoxError> {
         Ok(self
             .api
             .log_in(self.paths)
             .await?
             .with_timeout(onepod_hosts::API_TIMEOUT))
+    }
+
+    async fn reconcile_credentials(&self) -> Result<(), BoxError> {
+        rotate::reconcile(self.paths, |_| {})
+            .await
+            .map_err(Failure::into_error)
     }
 
     async fn rotate_serveradmin(&self) -> Result<(), BoxError> {

@@ -7,7 +7,7 @@ use crate::prelude::*;
 use crate::quiesce::{SCHEMA, expect_quiesced};
 
 /// Stands for the Service of the API, which refuses connections while no pod is ready.
-const SERVICE: &str = "127.0.0.1:2699";
+pub(crate) const SERVICE: &str = "127.0.0.1:2699";
 
 /// Until the Service leads to the pod, changes are refused, also after a restart. A rollback that has begun keeps it so, and the older
 /// image restores the dump. Once changes are accepted, the rollback is refused, although the API cannot be asked.

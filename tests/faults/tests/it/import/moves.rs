@@ -1,12 +1,20 @@
 //! The guards of `onepod move` against the loss of a newer disk, and its last step. The test takes the place of the plugin, and the old machine is a test
 //! host with systemd, rsync and a unit that only has oned's name. `hypervisors::moves` in tests/e2e moves a real cloud.
 
+use std::net::TcpListener;
+use std::thread;
+
 use support::hypervisors::{Host, Hosts};
 
 use super::dry_run::SCRIPT;
 use super::*;
+use crate::migration::OLDER;
+use crate::rollback::SERVICE;
 
 const DISK: &str = "datastores/1/disk";
+
+/// What the current call has shown to the operator so far.
+const SHOWN: &str = "tmp/shown";
 
 /// Makes a test host look like the machine of the archive, whose public key is `$1`.
 const OLD_MACHINE: &str = r#"set -e
@@ -105,6 +113,30 @@ fn a_move_never_replaces_a_newer_disk(bed: &mut TestBed) -> Result<()> {
     expect_disk("newer")
 }
 
+/// The operator finishes as soon as the pod is ready: oned still refuses changes, and serveradmin has the old cloud's secret.
+#[fault]
+fn finish_waits_until_a_migration_is_confirmed(bed: &mut TestBed) -> Result<()> {
+    let hosts = Hosts::beside(bed, 9, 1)?;
+    let mut plugin = Plugin::new(bed, &hosts.first)?;
+    plugin.run(bed, "move --yes")?;
+    plugin.set_phase(bed, "import")?;
+    bed.database.set_schema(&bed.database.schema()?, OLDER)?;
+    bed.pod.set_secret("serveradmin-secret", Some(&word(64)))?;
+    bed.pod
+        .set("OPENNEBULA_SERVICE_URL", &format!("http://{SERVICE}/RPC2"));
+    plugin.set_phase(bed, "trial")?;
+
+    let shown = bed.pod.path(SHOWN);
+    let service = thread::spawn(move || {
+        until("the wait for the Service", Duration::from_mins(2), || {
+            expect(&fs::read_to_string(&shown)?, &["its Service leads to this pod"])
+        })?;
+        anyhow::Ok(TcpListener::bind(SERVICE)?)
+    });
+    plugin.expect_finish(bed)?;
+    service.join().expect("the thread of the Service").map(drop)
+}
+
 #[fault]
 fn finish_replaces_a_secret_that_no_setting_gives(bed: &mut TestBed) -> Result<()> {
     let hosts = Hosts::beside(bed, 9, 1)?;
@@ -158,11 +190,11 @@ impl<'a> Plugin<'a> {
         loop {
             fs::write(bed.pod.path("tmp/reply"), &reply)?;
             let command = format!(
-                r#"onepod move {step} root@old --ignore settings,operations --session {session} {first} --annotation '{{"phase":"{}"}}' </tmp/reply"#,
+                r#"onepod move {step} root@old --ignore settings,operations --session {session} {first} --annotation '{{"phase":"{}"}}' </tmp/reply 2>/{SHOWN}"#,
                 self.phase
             );
             let output = self.container.exec(&[], &["sh", "-c", &command])?;
-            shown += &output.stderr;
+            shown += &fs::read_to_string(bed.pod.path(SHOWN))?;
             let (head, text) = output.stdout.split_once('\n').unwrap_or_default();
             let text = text.strip_suffix("end\n").unwrap_or_default();
             first = "";
