@@ -3,6 +3,7 @@
 //! `workflows` runs the workflow files, with the stand-ins of `github` and `actions`. `promotion` injects faults into the registry.
 
 mod actions;
+mod dependencies;
 mod github;
 mod promotion;
 mod workflows;

@@ -63,30 +63,6 @@ impl Machine {
         self.repo.target().join("rehearsal/target")
     }
 
-    /// Fills a new [`Self::target`] with the dependencies that this checkout has compiled. The workspace's own crates are left out,
-    /// because they contain its path.
-    pub(super) fn reuse_dependencies(&self) -> Result<()> {
-        let compiled = self.repo.target();
-        let target = self.target();
-        if target.exists() {
-            return Ok(());
-        }
-        let unfinished = target.with_extension("unfinished");
-        files::empty_folder(&unfinished)?;
-        cmd("cp")
-            .args(["--archive", "--parents", "CACHEDIR.TAG"])
-            .args(["debug/.fingerprint", "debug/build", "debug/deps"])
-            .arg(&unfinished)
-            .dir(compiled)
-            .read()?;
-        cmd("cargo")
-            .args(["clean", "--workspace", "--target-dir"])
-            .arg(&unfinished)
-            .dir(&self.repo.root)
-            .read()?;
-        fs::rename(&unfinished, &target).with_context(|| target.display().to_string())
-    }
-
     pub(super) fn temp(&self) -> PathBuf {
         self.dir.join("temp")
     }

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::actions::Machine;
 use super::github::GitHub;
-use super::{BOTH, newer_than, with_architectures};
+use super::{BOTH, dependencies, newer_than, with_architectures};
 use crate::commands::release::ignores::FILE as IGNORES;
 use crate::files;
 use crate::progress::Progress;
@@ -91,7 +91,7 @@ impl<'a> Stage<'a> {
     fn prepare(repo: &'a Repo, dir: &'a Path, registry: &LocalRegistry, image: &'a str) -> Result<Self> {
         let vendor = LocalVendor::new()?;
         let machine = Machine::new(repo, &dir.join("upstream"), &vendor.options, image);
-        machine.reuse_dependencies()?;
+        dependencies::reuse(&repo.root, &repo.target(), &machine.target())?;
         database::write(&machine.trivy_cache(), "not-installed")?;
         let github = GitHub::create(repo, UPSTREAM, (registry, "upstream"), "DOCKERHUB", machine)?;
         github.copy_from(&repo.root)?;
