@@ -10,7 +10,7 @@ use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_prepare::import::Topic;
 use onepod_prepare::move_record::Stage;
-use onepod_settings::{auth, federation};
+use onepod_settings::{Secret, auth, federation};
 use tokio::time::{Instant, sleep};
 
 use crate::{Move, Pod, Step};
@@ -121,20 +121,25 @@ impl<P: Pod> Move<'_, P> {
         }
         match self.settings.serveradmin_secret() {
             None => self.pod.rotate_serveradmin().await?,
-            // The task gives OpenNebula the secret of the Secret, and then writes this file. It has failed for as long as oned refused
-            // changes, and its next attempt can be half a minute away.
-            Some(secret) => {
+            // The task has failed for as long as oned refused changes, and its next attempt can be half a minute away.
+            Some(secret) if !self.is_in_effect(secret)? => {
                 self.pod.reconcile_credentials().await?;
-                let login = auth::read(&self.paths.auth_dir().join("sunstone_auth"))?;
-                if login.is_none_or(|login| login.password() != secret) {
+                if !self.is_in_effect(secret)? {
                     return fail(
                         "serveradmin still has its old secret: see `onepod status`, and run the command again",
                     );
                 }
             }
+            Some(_) => {}
         }
         self.pod.say("serveradmin has a new secret");
         Ok(())
+    }
+
+    /// The task `credentials` writes this file after it has given OpenNebula the secret.
+    fn is_in_effect(&self, secret: &Secret) -> Result<bool, BoxError> {
+        let login = auth::read(&self.paths.auth_dir().join("sunstone_auth"))?;
+        Ok(login.is_some_and(|login| login.password() == secret))
     }
 
     /// A guest that cannot get the address now is no failure of the move.

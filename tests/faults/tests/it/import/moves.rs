@@ -150,6 +150,22 @@ fn finish_replaces_a_secret_that_no_setting_gives(bed: &mut TestBed) -> Result<(
     Ok(())
 }
 
+#[fault]
+fn finish_needs_no_task_for_a_secret_that_is_new_already(bed: &mut TestBed) -> Result<()> {
+    let hosts = Hosts::beside(bed, 9, 1)?;
+    let mut plugin = Plugin::new(bed, &hosts.first)?;
+    plugin.run(bed, "move --yes")?;
+    let task = ["onepod", "restart", "credentials"];
+    plugin.container.run(&task)?;
+    let other_login = bed.pod.volume().join(".one/onegate_auth");
+    fs::remove_file(&other_login)?;
+    fs::create_dir(&other_login)?;
+    ensure!(plugin.container.run(&task).is_err(), "the task still works");
+
+    let shown = plugin.run_until(bed, "finish", "phase open")?;
+    expect(&shown, &["serveradmin has a new secret", "\nphase open"])
+}
+
 struct Plugin<'a> {
     old: &'a Host,
     archive: PathBuf,
@@ -183,6 +199,11 @@ impl<'a> Plugin<'a> {
 
     /// Returns all that the operator sees, and the last instruction. A question ends the run, as the answer no does.
     fn run(&mut self, bed: &mut TestBed, step: &str) -> Result<String> {
+        self.run_until(bed, step, "done")
+    }
+
+    /// The same, but it also ends before it follows the instruction `last`.
+    fn run_until(&mut self, bed: &mut TestBed, step: &str, last: &str) -> Result<String> {
         let session = word(8);
         let mut first = "--first";
         let mut reply = Vec::new();
@@ -199,6 +220,7 @@ impl<'a> Plugin<'a> {
             let text = text.strip_suffix("end\n").unwrap_or_default();
             first = "";
             reply = match head.split_once(' ').unwrap_or((head, "")) {
+                _ if head == last => return Ok(shown + &output.stdout),
                 ("ask", _) => {
                     format!("onepod-machine root@old\n{}\nonepod-exit 0", self.old.run(text)?).into()
                 }
