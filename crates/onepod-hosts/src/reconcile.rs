@@ -89,6 +89,8 @@ struct Cloud {
     unmonitored: Arc<BTreeMap<i32, Vec<i32>>>,
     /// For each host, the number of the last request to look at it.
     requested: Arc<BTreeMap<i32, u64>>,
+    /// A restart counts when oned is ready again.
+    oned_restarts: u32,
 }
 
 impl Shared {
@@ -136,6 +138,12 @@ impl Shared {
         Ok(auth::log_in(&self.oned, None, &self.paths)
             .await?
             .with_timeout(API_TIMEOUT))
+    }
+
+    fn restarts_of_ready_oned(&self) -> Option<u32> {
+        let services = self.board.services();
+        let oned = services.iter().find(|service| service.name == "oned")?;
+        (oned.state == ServiceState::Ready).then_some(oned.restarts)
     }
 
     /// A follower of OpenNebula's Raft has services on standby.
@@ -266,6 +274,9 @@ impl Listing {
             cloud.policy = Policy::read(&client, &settings, paths, &shared.board.services()).await?;
         }
         drop(restart);
+        if let Some(restarts) = shared.restarts_of_ready_oned() {
+            has_changed |= restarts != std::mem::replace(&mut cloud.oned_restarts, restarts);
+        }
         if has_changed || is_stale || !cloud.unmonitored.is_empty() {
             let guests = suspects::unmonitored(&cloud.members, &settings, paths).await?;
             has_changed |= guests != *cloud.unmonitored;

@@ -51,6 +51,7 @@ pub(super) struct Situation {
     pub(super) data_lifetime: Duration,
     /// The number of all hosts.
     pub(super) hosts: u32,
+    pub(super) oned_restarts: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -115,8 +116,7 @@ pub(super) struct Memory {
     first_look: Option<Instant>,
     last_look: Option<Instant>,
     pub(super) silent_since: Option<Instant>,
-    /// Since when monitord may have been starting the agent.
-    starting_since: Option<Instant>,
+    start: Option<Start>,
     restarts: u32,
     has_compared_files: bool,
     /// The looks in a row that have found a problem.
@@ -128,12 +128,20 @@ pub(super) struct Memory {
     may_have_lagged: bool,
 }
 
+/// A start of the agent that monitord may be working on.
+#[derive(Debug, Clone, Copy)]
+struct Start {
+    since: Instant,
+    /// The agent's first report ends the state INIT, and is lost if monitord stops with oned. The next such report takes ten minutes.
+    oned_restarts: u32,
+}
+
 /// Returns the action, the pause after it, and the new memory.
 pub(super) fn decide(situation: &Situation, mut memory: Memory, now: Instant) -> (Action, Duration, Memory) {
     memory.first_look.get_or_insert(now);
     let has_login = matches!(situation.observation, Observation::LoggedIn(_));
     if has_login != std::mem::replace(&mut memory.had_login, has_login) {
-        (memory.troubled_looks, memory.restarts, memory.starting_since) = (0, 0, None);
+        (memory.troubled_looks, memory.restarts, memory.start) = (0, 0, None);
     }
     memory.has_answered_in_error = situation.state == HostState::Error
         && (memory.has_answered_in_error || has_login || situation.observation == Observation::NoLogin);
@@ -192,16 +200,21 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
         return Vec::new();
     }
     let needs_restart = drift.has_wrong_agent || !situation.state.is_monitored();
+    let new_start = Start {
+        since: now,
+        oned_restarts: situation.oned_restarts,
+    };
     match situation.state {
-        HostState::Init => memory.starting_since = memory.starting_since.or(Some(now)),
-        HostState::Error if memory.restarts == 0 => memory.starting_since = None,
-        _ if !needs_restart => (memory.restarts, memory.starting_since) = (0, None),
+        HostState::Init => memory.start = memory.start.or(Some(new_start)),
+        HostState::Error if memory.restarts == 0 => memory.start = None,
+        _ if !needs_restart => (memory.restarts, memory.start) = (0, None),
         _ => {}
     }
 
-    let is_starting = memory
-        .starting_since
-        .is_some_and(|since| now < since + START_TIME * (1 << memory.restarts));
+    let is_starting = memory.start.is_some_and(|start| {
+        start.oned_restarts == situation.oned_restarts
+            && now < start.since + START_TIME * (1 << memory.restarts)
+    });
     let is_monitord_copying = is_starting && situation.state == HostState::Init;
     // A host with an old package keeps the drivers and the agent that work there.
     let may_copy = !drift.is_package_too_old && !is_monitord_copying;
@@ -217,7 +230,7 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
         && memory.restarts < MAX_RESTARTS;
     if restarts {
         memory.restarts += 1;
-        memory.starting_since = Some(now);
+        memory.start = Some(new_start);
     }
     let can_catch_up = may_monitor && !needs_restart && !drift.is_libvirt_down && !drift.cannot_run_drivers;
     let wanted = [

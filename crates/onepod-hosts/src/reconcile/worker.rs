@@ -45,6 +45,8 @@ struct Key {
     state: HostState,
     silence: Option<Silence>,
     request: Option<u64>,
+    /// Only for a host whose agent is starting, because a restart of oned interrupts that.
+    oned_restarts: Option<u32>,
 }
 
 impl Key {
@@ -55,6 +57,7 @@ impl Key {
             state: member.host.state,
             silence: cloud.silence_of(member),
             request: cloud.requested.get(&id).copied(),
+            oned_restarts: (member.host.state == HostState::Init).then_some(cloud.oned_restarts),
         })
     }
 }
@@ -145,6 +148,7 @@ impl Worker<'_> {
             silence: key.silence,
             data_lifetime: front_end.periods.data_lifetime().unwrap_or_default(),
             hosts: cloud.members.len().try_into().unwrap_or(u32::MAX),
+            oned_restarts: cloud.oned_restarts,
         };
         drop(status);
         let (action, pause, memory) = decide(&situation, self.memory, Instant::now());

@@ -22,6 +22,7 @@ struct Phase {
     looks: usize,
     /// What each look takes beyond its pause.
     seconds: u64,
+    oned_restarts: u32,
 }
 
 fn drifts() -> impl Strategy<Value = Drift> {
@@ -55,15 +56,19 @@ fn histories() -> impl Strategy<Value = Vec<Phase>> {
         any::<bool>(),
         1..30_usize,
         prop_oneof![9 => 0..8_u64, 1 => 0..400_u64],
+        0..2_u32,
     );
     prop::collection::vec(
-        phases.prop_map(|(state, observation, may_repair, looks, seconds)| Phase {
-            state,
-            observation,
-            may_repair,
-            looks,
-            seconds,
-        }),
+        phases.prop_map(
+            |(state, observation, may_repair, looks, seconds, oned_restarts)| Phase {
+                state,
+                observation,
+                may_repair,
+                looks,
+                seconds,
+                oned_restarts,
+            },
+        ),
         0..10,
     )
 }
@@ -82,6 +87,7 @@ fn lasting(state: HostState, observation: Option<Observation>) -> Phase {
         may_repair: true,
         looks: 100,
         seconds: 5,
+        oned_restarts: 0,
     }
 }
 
@@ -94,6 +100,7 @@ fn play(history: &[Phase], silence: Option<Silence>) -> Vec<(&Phase, Instant, Ac
             observation,
             may_repair,
             seconds,
+            oned_restarts,
             ..
         } = phase;
         let observation = observation.unwrap_or(Observation::Silent { since: now });
@@ -105,6 +112,7 @@ fn play(history: &[Phase], silence: Option<Silence>) -> Vec<(&Phase, Instant, Ac
             silence,
             data_lifetime: Duration::from_secs(75),
             hosts: 3,
+            oned_restarts,
         };
         let (action, pause, next) = decide(&situation, memory, now);
         let time = now;
@@ -185,6 +193,23 @@ proptest! {
         prop_assert_eq!(&faulty[0].2, &Action::Repair(vec![Repair::CopyDrivers, Repair::RestartAgent]));
         prop_assert_eq!(faulty.iter().filter(|look| has(&look.2, Repair::RestartAgent)).count(), 5);
     }
+}
+
+#[test]
+fn a_start_that_oned_has_interrupted_is_repeated_at_once() {
+    let look = |oned_restarts| Phase {
+        looks: 1,
+        seconds: 0,
+        oned_restarts,
+        ..lasting(HostState::Init, Some(Observation::LoggedIn(Drift::default())))
+    };
+    let history = [look(0), look(0), look(1), look(1)];
+    let looks = play(&history, None);
+    let restarts: Vec<_> = looks
+        .iter()
+        .map(|look| has(&look.2, Repair::RestartAgent))
+        .collect();
+    assert_eq!(restarts, [false, false, true, false]);
 }
 
 /// Old data are back a few looks after each restart, which has delivered one report. Later the host recovers, and lags anew.

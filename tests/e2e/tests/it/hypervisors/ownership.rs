@@ -202,12 +202,6 @@ fn contend(manager: &mut Release, other: &mut Release, guests: &mut Guests<'_>) 
     other.step("only the new manager's orders have an effect", |other| {
         guests.work(other, Some(manager))?;
         guests.resume_all(other)?;
-        // An adoption restarts oned, also while it starts a host's agent. The front-end then gives that host another one.
-        until("both hosts monitored", TIMEOUT, || {
-            let hosts = other.status()?["hosts"].take();
-            ensure!(hosts["monitored"] == 2, "{hosts}");
-            Ok(())
-        })?;
         let checked = other.exec(&["onepod", "host", "check"])?;
         ensure!(!checked.contains("failed"), "{checked}");
         Ok(())
