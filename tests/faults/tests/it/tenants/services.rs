@@ -95,7 +95,16 @@ impl<'a> Cloud<'a> {
         Ok(serde_json::from_str(text(&xml, "BODY"))?)
     }
 
-    /// Gives a service a state that OneFlow would leave at once, as after an interruption.
+    /// OneFlow goes on writing a service after it has answered a request, which would undo the test's changes.
+    fn restart_oneflow_after(&self, changes: impl FnOnce() -> Result<()>) -> Result<()> {
+        let oneflow = self.front_end.service("oneflow")?;
+        self.front_end.signal_service(&oneflow, Signal::STOP)?;
+        changes()?;
+        self.front_end.signal_service(&oneflow, Signal::KILL)?;
+        self.front_end.wait_restarted(&oneflow)
+    }
+
+    /// Gives a service a state that OneFlow would leave at once, as after an interruption. OneFlow must not be running.
     fn interrupt(&self, service: i64, state: u32, change: impl FnOnce(&mut Value)) -> Result<()> {
         let mut body = self.read(service)?;
         body["state"] = state.into();
@@ -190,17 +199,18 @@ fn a_step_continues_with_the_rights_of_the_owner(bed: &mut TestBed) -> Result<()
     cloud.give(given_away, cloud.neighbour.id)?;
     cloud.give(of_earlier_image, SERVERADMIN)?;
     cloud.shell("onetemplate clone 0 private")?;
-    cloud.interrupt(refused, UNDEPLOYING, |_| ())?;
-    cloud.interrupt(ending, UNDEPLOYING, |_| ())?;
-    cloud.interrupt(growing, DEPLOYING, |body| {
-        body["roles"][0]["cardinality"] = 2.into();
-    })?;
-    cloud.interrupt(without_template, DEPLOYING, |body| {
-        body["roles"][0]["cardinality"] = 2.into();
-        body["roles"][0]["template_id"] = 1.into();
+    cloud.restart_oneflow_after(|| {
+        cloud.interrupt(refused, UNDEPLOYING, |_| ())?;
+        cloud.interrupt(ending, UNDEPLOYING, |_| ())?;
+        cloud.interrupt(growing, DEPLOYING, |body| {
+            body["roles"][0]["cardinality"] = 2.into();
+        })?;
+        cloud.interrupt(without_template, DEPLOYING, |body| {
+            body["roles"][0]["cardinality"] = 2.into();
+            body["roles"][0]["template_id"] = 1.into();
+        })
     })?;
 
-    cloud.shell("onepod restart oneflow")?;
     cloud.wait_for_end(ending)?;
     cloud.expect_untouched(given_away)?;
     cloud.expect_vm(own, owner, "6")?;
@@ -249,7 +259,7 @@ fn an_administrator_reaches_only_what_belongs_to_the_service(bed: &mut TestBed) 
     cloud.wait_for_vms::<2>(service)?;
 
     let wait = |body: &mut Value| body["onepod_waiting"] = true.into();
-    cloud.interrupt(service, FAILED_UNDEPLOYING, wait)?;
+    cloud.restart_oneflow_after(|| cloud.interrupt(service, FAILED_UNDEPLOYING, wait))?;
     let release = format!("onepod recover release service-{service}");
     expect_refusal(cloud.shell(&release), "Not authorized")?;
     wait_for(cloud.bed, "vm", own, ("STATE", "6"))?;
@@ -361,8 +371,7 @@ fn a_router_follows_its_service(bed: &mut TestBed) -> Result<()> {
     let definition = json!({"name": "routed", "roles": [role]});
     let (service, [vm]) = cloud.run_service(&cloud.shell(&instantiation(&definition))?)?;
     cloud.shell(&format!("oneflow chown {service} {}", cloud.owner.id))?;
-    cloud.interrupt(service, UNDEPLOYING, |_| ())?;
-    cloud.shell("onepod restart oneflow")?;
+    cloud.restart_oneflow_after(|| cloud.interrupt(service, UNDEPLOYING, |_| ()))?;
     cloud.wait_for_end(service)?;
     cloud.expect_vm(vm, cloud.owner.id, "6")
 }
