@@ -157,14 +157,17 @@ fn an_ordinary_restart_keeps_the_agent_and_gets_data(bed: &mut TestBed) -> Resul
     Ok(())
 }
 
-/// The agent starts only when the front-end has decided to restart it, and the restart goes on only when the host is monitored.
-/// Each restart begins with `stop-old-clients.sh`, which reads the processes with `mapfile`.
-const SLOW_START: &str = r#"cat >/etc/slow-start <<'END'
+/// The agent's last probe ends only when the front-end has decided to restart it, and the restart goes on only when the host is
+/// monitored. The other probes must run before, because the restart has a time limit. Each restart begins with `stop-old-clients.sh`,
+/// which reads the processes with `mapfile`.
+const SLOW_START: &str = r#"cat >/etc/slow-start.rb <<'END'
+at_exit { sleep 0.2 while $0.end_with?('/vm/snapshot/recovery.rb') && !File.exist?('/tmp/decided') }
+END
+cat >/etc/slow-restart <<'END'
 await() { until [ -e "$1" ]; do sleep 0.2; done; }
-case $0 in *monitord-client_control.sh) await /tmp/decided ;; esac
 mapfile() { if [ "$id" ] && [ "$directory" ]; then touch /tmp/decided; await /tmp/monitored; fi; builtin mapfile "$@"; }
 END
-echo BASH_ENV=/etc/slow-start >>/etc/environment"#;
+printf '%s\n' RUBYOPT=-r/etc/slow-start.rb BASH_ENV=/etc/slow-restart >>/etc/environment"#;
 
 #[fault]
 fn an_agent_that_starts_slowly_is_kept(bed: &mut TestBed) -> Result<()> {
