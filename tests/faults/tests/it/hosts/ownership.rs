@@ -278,7 +278,10 @@ fn a_front_end_without_records_keeps_its_host_while_it_runs(bed: &mut TestBed) -
     old.stop()?;
     bed.pod.set_config("monitord: {NETWORK: {ADDRESS: 0.0.0.0}}")?;
     let mut old = bed.start_services()?;
-    old.run(&["ssh", &host.address, "rm -r .front-end"])?;
+    old.run(&["ssh", &host.address, "true"])?;
+    // onepod would write its record again after a minute. monitord goes on without it.
+    old.signal(Signal::STOP)?;
+    host.run("rm -r ~oneadmin/.front-end")?;
     let mut copy = Copy::of(bed)?;
     copy.pod.set("OPENNEBULA_INSTALLATION_NAME", "early");
     let mut early = copy.start(bed)?;
@@ -288,7 +291,7 @@ fn a_front_end_without_records_keeps_its_host_while_it_runs(bed: &mut TestBed) -
     )?;
     early.stop()?;
 
-    old.stop()?;
+    old.kill()?;
     copy.pod.set("OPENNEBULA_INSTALLATION_NAME", "new");
     let new = copy.start(bed)?;
     ensure!(!new.output().contains("does not answer"), "it has waited");
