@@ -95,17 +95,16 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let docker = Prepared::new(repo, Engine::Classic);
     let images = images::build(repo, progress)?;
     let selection = Selection::default();
-    // Docker's tests run one at a time, and the start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
-    let (_, cluster) = progress.both(
+    // Docker's tests run one at a time and leave most of two cores idle, so no other step waits for them.
+    progress.both(
         |progress| progress.test(Engine::Classic.step(), || docker?.test(&unpacked.rootfs, &[])),
         |progress| {
             let cluster = OfflineCluster::start(repo, &images, &selection, progress);
             progress.test("faults of backups", || faults(Part::Backups));
             progress.test(&image::contract_step(repo), || image::check(repo, &unpacked));
-            cluster
+            cluster.test(progress);
         },
     );
-    cluster.test(progress);
     Ok(())
 }
 
