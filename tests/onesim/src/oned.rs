@@ -8,6 +8,7 @@ use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use signal_hook::consts::{SIGINT, SIGTERM};
@@ -45,6 +46,8 @@ pub(crate) struct Oned {
     store: Store,
     /// Calls and the scheduler change objects one at a time.
     turn: Mutex<()>,
+    /// Whether a call may have created work for the scheduler since its last round.
+    was_changed: AtomicBool,
     downloads: calls::Downloads,
 }
 
@@ -133,6 +136,7 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
         log,
         store,
         turn: Mutex::new(()),
+        was_changed: AtomicBool::new(true),
         downloads: calls::Downloads::default(),
     });
     let mut drivers = Drivers::default();

@@ -4,6 +4,7 @@
 //! answered like an unknown method. There is no authorization: every user may do everything.
 
 use std::net::IpAddr;
+use std::sync::atomic::Ordering;
 
 use super::Oned;
 use super::session::authenticate;
@@ -186,8 +187,12 @@ fn logged(value: &Value) -> String {
 
 /// Whether only an enabled zone accepts the call (7.0.2, `zone_disabled` in `include/RequestManager*.h`).
 fn is_refused_in_disabled_zone(method: &str) -> bool {
+    !only_reads(method) && method.rsplit('.').next() != Some("enable")
+}
+
+fn only_reads(method: &str) -> bool {
     let (object, verb) = method.rsplit_once('.').unwrap_or(("", method));
-    !["info", "infoextended", "raftstatus", "enable"].contains(&verb) && object != "one.system"
+    ["info", "infoextended", "raftstatus"].contains(&verb) || object == "one.system"
 }
 
 fn is_disabled(oned: &Oned) -> bool {
@@ -214,6 +219,7 @@ pub(crate) fn dispatch(oned: &Oned, call: &Call, client: IpAddr) -> Option<Value
             let line = format!("Req:{request} UID:{uid} IP:{client} {method} invoked {parameters}");
             oned.log.line("ReM", 'D', &line);
             let _one_at_a_time = oned.turn.lock();
+            oned.was_changed.fetch_or(!only_reads(method), Ordering::Relaxed);
             if is_refused_in_disabled_zone(method) && is_disabled(oned) {
                 Err(Failure::internal("Cannot process request, zone disabled"))
             } else {

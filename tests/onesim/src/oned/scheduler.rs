@@ -10,6 +10,7 @@
 use std::collections::HashMap;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -25,6 +26,8 @@ use crate::xml::Element;
 const HOST_ANSWER_SECONDS: f64 = 1.0;
 /// Until monitord looks again at a host without a driver (`MANAGER_TIMER`).
 const MONITORD_INTERVAL_SECONDS: f64 = 15.0;
+/// Between two rounds without known work (`MANAGER_TIMER` of oned.conf). They find the rows that other programs have written.
+const IDLE_ROUND_SECONDS: f64 = 15.0;
 
 /// The VM state ACTIVE, and states of its life cycle.
 const ACTIVE: i64 = 3;
@@ -42,6 +45,16 @@ struct Scheduler {
     monitord_conf: Config,
     /// monitord's log; `None` when its lines are lost.
     monitor_log: Option<Log>,
+    next_idle_round: Instant,
+}
+
+impl Scheduler {
+    /// Whether a round has something to do. Like the real daemon, an idle one must leave the database and the processors alone.
+    fn is_due(&self) -> bool {
+        let now = Instant::now();
+        let mut times = self.pending.values().chain(self.new_hosts.values());
+        self.next_idle_round <= now || times.any(|due| *due <= now)
+    }
 }
 
 /// Starts the loop in the background.
@@ -56,13 +69,17 @@ pub(crate) fn run(oned: &Arc<Oned>, finish_downloads: fn(&Oned) -> Result<(), Db
             logins: HashMap::new(),
             monitor_log: conf.is("LOG", "SYSTEM", "file", "file").then(log).flatten(),
             monitord_conf: conf,
+            next_idle_round: Instant::now(),
         };
         let tick = clock::scaled(0.5).max(Duration::from_millis(50));
         loop {
             clock::pause(tick);
             let _turn = oned.turn.lock();
-            // After a failure of the database the next tick tries again.
-            let _ = monitor_hosts(&oned, &mut scheduler).and_then(|()| place(&oned, &mut scheduler));
+            if oned.was_changed.swap(false, Ordering::Relaxed) || scheduler.is_due() {
+                scheduler.next_idle_round = Instant::now() + clock::scaled(IDLE_ROUND_SECONDS);
+                // After a failure of the database the next round tries again.
+                let _ = monitor_hosts(&oned, &mut scheduler).and_then(|()| place(&oned, &mut scheduler));
+            }
             let _ = finish_downloads(&oned);
         }
     });
