@@ -40,7 +40,9 @@ pub fn template(dir: &Path) -> Result<()> {
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db",
             ])
-            .args(["--user=root", "--innodb-log-file-size=4M"])
+            .arg("--innodb-log-file-size=4M")
+            // MariaDB runs as root only when it is told to.
+            .args(rustix::process::geteuid().is_root().then_some("--user=root"))
             // A starting server deletes the temporary tables of every other server in its folder.
             .arg(format!("--tmpdir={}", dir.display()))
             .arg(format!("--datadir={}", unfinished.display())),
@@ -48,6 +50,12 @@ pub fn template(dir: &Path) -> Result<()> {
     .context("the tests need a real MariaDB: apt-get install --no-install-recommends mariadb-server")?;
     fs::rename(unfinished, data)?;
     Ok(())
+}
+
+/// Creates `dir/data` from a [`template`], which it creates first if that is missing. A copy is much cheaper than an installation.
+pub fn copy_template(template_dir: &Path, dir: &Path) -> Result<()> {
+    template(template_dir)?;
+    process::run_line("cp -R", &[&template_dir.join("data"), dir])
 }
 
 /// A server's data, and the server while it runs.

@@ -35,9 +35,8 @@ impl MariaDb {
         };
         // Two servers that share /tmp take each other's temporary tables.
         fs::create_dir(server.folder.path().join("tmp")).unwrap();
-        let mut install = program("/usr/bin/mariadb-install-db");
-        install.args(["--auth-root-authentication-method=normal", "--skip-test-db"]);
-        run(install.args(server.data_options())).unwrap();
+        let template = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mariadb");
+        support::mariadb::copy_template(&template, server.folder.path()).unwrap();
         server
     }
 

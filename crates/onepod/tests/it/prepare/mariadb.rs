@@ -10,9 +10,6 @@ use tempfile::TempDir;
 
 use crate::pod::{Process, exits_with};
 
-/// The default of 96 MiB would be written for each test.
-const SMALL_LOG: &str = "--innodb-log-file-size=4M";
-
 /// The password of the user `one`.
 pub(crate) const PASSWORD: &str = "S3cr3t-of-the-database";
 
@@ -27,26 +24,11 @@ pub(crate) struct Server {
 impl Server {
     /// Creates the data directory and picks a port.
     pub(crate) fn install() -> Self {
-        let programs = ["/usr/bin/mariadb-install-db", "/usr/sbin/mariadbd"];
-        assert!(
-            programs.iter().all(|program| Path::new(program).exists()),
-            "these tests need MariaDB: apt-get install --no-install-recommends mariadb-server"
-        );
         let dir = TempDir::new().unwrap();
         // Two servers that share /tmp overwrite each other's temporary tables.
         std::fs::create_dir(dir.path().join("tmp")).unwrap();
-        let mut command = Command::new(programs[0]);
-        command
-            .args([
-                "--no-defaults",
-                "--auth-root-authentication-method=normal",
-                "--skip-test-db",
-                SMALL_LOG,
-            ])
-            .args(user())
-            .arg(format!("--datadir={}", dir.path().join("data").display()))
-            .arg(format!("--tmpdir={}", dir.path().join("tmp").display()));
-        exits_with(0, &mut command);
+        let template = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mariadb");
+        support::mariadb::copy_template(&template, dir.path()).unwrap();
         let port = support::ports::reserve().unwrap().port().to_string();
         let process = Mutex::default();
         Self { process, dir, port }
@@ -92,7 +74,8 @@ impl Server {
                 "--no-defaults",
                 "--bind-address=127.0.0.1",
                 "--innodb-buffer-pool-size=8M",
-                SMALL_LOG,
+                // The default of 96 MiB would be written for each test.
+                "--innodb-log-file-size=4M",
                 // Its own default is latin1 before 11.6.
                 "--character-set-server=utf8mb4",
             ])
