@@ -1,5 +1,7 @@
 //! A client that writes while a scenario does something to the release.
 
+mod ledger;
+
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -13,6 +15,7 @@ use support::wait::pause;
 
 use crate::cluster::until;
 use crate::release::{PASSWORD, Release};
+use ledger::Ledger;
 
 /// What the client has noticed. No accepted write was lost.
 pub(crate) struct Writes {
@@ -68,20 +71,26 @@ impl Writer {
         let stopped = Arc::clone(&stop);
         let counted = Arc::clone(&count);
         let thread = thread::spawn(move || {
-            let mut accepted = Vec::new();
+            let mut ledger = Ledger::default();
             let mut pauses = Vec::new();
             let mut failed = 0;
             let mut last = Instant::now();
-            for number in 0.. {
-                let answer = write(api, &session, number);
+            loop {
+                let entry = ledger.next_entry();
+                let answer = write(api, &session, entry.to_string());
                 failed += u32::from(answer == Some(false));
                 if answer == Some(true) {
-                    accepted.push(number);
+                    ledger.accept(entry);
                     counted.fetch_add(1, Ordering::Relaxed);
                     pauses.push(last.elapsed().as_secs_f64());
                     last = Instant::now();
                     if stopped.load(Ordering::Relaxed) {
                         break;
+                    }
+                    if ledger.needs_reading()
+                        && let Some(Ok(user)) = call_or_give_up(api, &session, read)
+                    {
+                        ledger.confirm(&user);
                     }
                 }
                 ensure!(last.elapsed() < patience, "no write for {patience:?}");
@@ -92,10 +101,10 @@ impl Writer {
             }
             // The kubelet may report only now that the pod was not ready.
             let user = until("the API's Service", Duration::from_mins(1), || {
-                call_at(api, &session, "one.user.info", &[Value::Int(0)])
+                read(api, &session)
             })?;
-            accepted.retain(|number| !user.contains(&format!("<WRITE_{number}>")));
-            ensure!(accepted.is_empty(), "accepted and lost: {accepted:?}");
+            let lost = ledger.missing(&user);
+            ensure!(lost.is_empty(), "accepted and lost: {lost:?}");
             Ok(Writes { failed, pauses })
         });
         Ok(Self { stop, count, thread })
@@ -117,15 +126,30 @@ impl Writer {
     }
 }
 
-/// Whether a write was accepted; `None` without an answer within 2 s. A connection to a pod that is gone stays silent.
-fn write(api: SocketAddr, session: &str, number: u32) -> Option<bool> {
+/// Whether a write was accepted; `None` without an answer.
+fn write(api: SocketAddr, session: &str, attribute: String) -> Option<bool> {
+    let update = move |api, session: &str| {
+        let arguments = [Value::Int(0), Value::Text(&attribute), Value::Int(1)];
+        call_at(api, session, "one.user.update", &arguments)
+    };
+    call_or_give_up(api, session, update).map(|answer| answer.is_ok())
+}
+
+fn read(api: SocketAddr, session: &str) -> Result<String> {
+    call_at(api, session, "one.user.info", &[Value::Int(0)])
+}
+
+/// `None` without an answer within 2 s. A connection to a pod that is gone stays silent.
+fn call_or_give_up(
+    api: SocketAddr,
+    session: &str,
+    call: impl FnOnce(SocketAddr, &str) -> Result<String> + Send + 'static,
+) -> Option<Result<String>> {
     let (sender, answer) = mpsc::channel();
     let session = session.to_owned();
     thread::spawn(move || {
-        let text = format!("WRITE_{number}=\"1\"");
-        let arguments = [Value::Int(0), Value::Text(&text), Value::Int(1)];
         // Nobody may wait any more.
-        let _ = sender.send(call_at(api, &session, "one.user.update", &arguments).is_ok());
+        let _ = sender.send(call(api, &session));
     });
     answer.recv_timeout(Duration::from_secs(2)).ok()
 }
