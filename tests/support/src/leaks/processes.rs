@@ -1,13 +1,17 @@
 //! Records the arguments and environments of processes while a test runs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::Read as _;
 use std::os::unix::fs::FileExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
+
+use nix::sys::time::TimeSpec;
+use nix::time::clock_getcpuclockid;
+use nix::unistd::Pid;
 
 use super::Text;
 use crate::{process, wait};
@@ -64,38 +68,71 @@ impl Drop for ProcessWatcher {
     }
 }
 
+/// One runs beside every fault, so it lists processes only after a fork, and reads only those that have run.
 #[derive(Debug, Default)]
 struct Scanner {
     seen: BTreeSet<Text>,
-    /// Opening the files costs several times as much as reading them.
-    open: BTreeMap<u32, [ProcFile; 2]>,
+    processes: BTreeMap<u32, Process>,
+    /// [`newest_pid`] at the last two scans. A process has its id before `/proc` lists it, so a new id leads to two listings.
+    newest_pids: [Option<u32>; 2],
     buffer: Vec<u8>,
+}
+
+#[derive(Debug, Default)]
+struct Process {
+    /// Its processor time at the last scan.
+    time: Option<TimeSpec>,
+    /// Opening the files costs several times as much as reading them.
+    files: Option<[ProcFile; 2]>,
 }
 
 impl Scanner {
     fn scan(&mut self) {
-        self.open
-            .retain(|_, files| files.iter().all(|file| file.is_unchanged(&mut self.buffer)));
-        for pid in process::pids() {
-            if !self.open.contains_key(&pid) {
-                self.record(pid);
+        let newest = newest_pid();
+        if newest.is_none() || self.newest_pids != [newest; 2] {
+            for pid in process::pids() {
+                self.processes.entry(pid).or_default();
             }
         }
+        self.newest_pids = [self.newest_pids[1], newest];
+        self.processes.retain(|&pid, process| {
+            let Some(time) = processor_time(pid) else {
+                return false;
+            };
+            let has_run = process.time.replace(time) != Some(time);
+            let are_unchanged =
+                |files: &[ProcFile; 2]| files.iter().all(|file| file.is_unchanged(&mut self.buffer));
+            if has_run && !process.files.as_ref().is_some_and(are_unchanged) {
+                process.files = record(pid, &mut self.seen);
+            }
+            true
+        });
     }
+}
 
-    /// An open `environ` stays with the memory from before an exec. It is opened last, so that an exec after it changes the arguments.
-    fn record(&mut self, pid: u32) {
-        let name = process::name(pid).unwrap_or_default();
-        let files = [("cmdline", "arguments"), ("environ", "environment")].map(|(file, what)| {
+/// The id that the PID namespace has given last, see `proc_loadavg(5)`.
+fn newest_pid() -> Option<u32> {
+    let load = fs::read_to_string("/proc/loadavg").ok()?;
+    load.trim_end().rsplit(' ').next()?.parse().ok()
+}
+
+/// `None` for a process that is gone.
+fn processor_time(pid: u32) -> Option<TimeSpec> {
+    let clock = clock_getcpuclockid(Pid::from_raw(pid.try_into().ok()?)).ok()?;
+    clock.now().ok()
+}
+
+/// An open `environ` stays with the memory from before an exec. It is opened last, so that an exec after it changes the arguments.
+fn record(pid: u32, seen: &mut BTreeSet<Text>) -> Option<[ProcFile; 2]> {
+    let name = process::name(pid).unwrap_or_default();
+    let [arguments, environment] =
+        [("cmdline", "arguments"), ("environ", "environment")].map(|(file, what)| {
             let file = ProcFile::read(pid, file)?;
             let text = String::from_utf8_lossy(&file.content).replace('\0', " ");
-            self.seen.insert((format!("{what} of {name}"), text));
+            seen.insert((format!("{what} of {name}"), text));
             Some(file).filter(|file| !file.content.is_empty())
         });
-        if let [Some(arguments), Some(environment)] = files {
-            self.open.insert(pid, [arguments, environment]);
-        }
-    }
+    Some([arguments?, environment?])
 }
 
 /// A file of a process. It is empty or unreadable after the process has ended, and `environ` also after an exec.
