@@ -52,10 +52,12 @@ pub fn template(dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Creates `dir/data` from a [`template`], which it creates first if that is missing. A copy is much cheaper than an installation.
-pub fn copy_template(template_dir: &Path, dir: &Path) -> Result<()> {
-    template(template_dir)?;
-    process::run_line("cp -R", &[&template_dir.join("data"), dir])
+/// Creates `dir/data` from a [`template`] below `folder`, which it creates first if that is missing. A copy is much cheaper than an
+/// installation. Each user has a template, because only its owner can read one, and the other suites run as root in the same checkout.
+pub fn copy_template(folder: &Path, dir: &Path) -> Result<()> {
+    let own = folder.join(format!("mariadb-{}", rustix::process::geteuid().as_raw()));
+    template(&own)?;
+    process::run_line("cp -R", &[&own.join("data"), dir])
 }
 
 /// A server's data, and the server while it runs.
@@ -295,5 +297,37 @@ impl Database {
     #[must_use]
     pub fn log(&self) -> String {
         fs::read_to_string(self.dir.join("log")).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use rustix::process::{Uid, geteuid};
+
+    use super::*;
+
+    const NOBODY: u32 = 65_534;
+
+    #[test]
+    fn an_ordinary_user_gets_a_copy_after_root() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::set_permissions(&folder, fs::Permissions::from_mode(0o1777)).unwrap();
+        let copy = move |name: &str| {
+            let dir = folder.path().join(name);
+            fs::create_dir(&dir).unwrap();
+            copy_template(folder.path(), &dir).unwrap();
+            assert!(dir.join("data/mysql/global_priv.frm").exists());
+        };
+        copy("first");
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                if geteuid().is_root() {
+                    rustix::thread::set_thread_uid(Uid::from_raw(NOBODY)).unwrap();
+                }
+                copy("second");
+            });
+        });
     }
 }

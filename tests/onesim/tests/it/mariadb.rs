@@ -35,8 +35,8 @@ impl MariaDb {
         };
         // Two servers that share /tmp take each other's temporary tables.
         fs::create_dir(server.folder.path().join("tmp")).unwrap();
-        let template = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mariadb");
-        support::mariadb::copy_template(&template, server.folder.path()).unwrap();
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
+        support::mariadb::copy_template(folder, server.folder.path()).unwrap();
         server
     }
 

@@ -27,8 +27,8 @@ impl Server {
         let dir = TempDir::new().unwrap();
         // Two servers that share /tmp overwrite each other's temporary tables.
         std::fs::create_dir(dir.path().join("tmp")).unwrap();
-        let template = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mariadb");
-        support::mariadb::copy_template(&template, dir.path()).unwrap();
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
+        support::mariadb::copy_template(folder, dir.path()).unwrap();
         let port = support::ports::reserve().unwrap().port().to_string();
         let process = Mutex::default();
         Self { process, dir, port }

@@ -11,7 +11,8 @@ use crate::tools::{HELM, HELM3, PROMTOOL};
 const PODS: &str = "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::/)";
 const OTHER_USER: &str = "binary_id(onepod::it) & test(refuses_a_volume_of_another_user)";
 /// As root, these tests become another user.
-const ORDINARY_USER: &str = "binary_id(onepod::it) & test(/^prepare::program::/)";
+const ORDINARY_USER: &str =
+    "(binary_id(onepod::it) & test(/^prepare::program::/)) | (package(support) & test(/^mariadb::/))";
 const NAMESPACES: &str = "(binary_id(onepod::it) & not test(/^(saml|prepare::(volume|database|import|lock))::/)) \
      | (package(xtask) & test(a_node_covers_a_file))";
 const RECORDINGS: &str =
@@ -30,7 +31,8 @@ const PACKAGES: [(&[&str], &str); 12] = [
     ),
     (
         &["mariadb-server-core", "mariadb-client"],
-        "(binary_id(onepod::it) & test(/^prepare::(database|import|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/))",
+        "(binary_id(onepod::it) & test(/^prepare::(database|import|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/)) \
+         | (package(support) & test(/^mariadb::/))",
     ),
     (
         &["sqlite3"],
