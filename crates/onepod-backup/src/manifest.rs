@@ -106,6 +106,14 @@ mod tests {
         );
     }
 
+    #[test]
+    fn reads_the_backup_of_ec7167d7() {
+        reads_the_backup(
+            include_bytes!("../../onepod/tests/data/stored/ec7167d7/backup/manifest.json"),
+            include_str!("../../onepod/tests/data/stored/ec7167d7/backup/snapshots.json"),
+        );
+    }
+
     fn reads_the_backup(manifest: &[u8], snapshots: &str) {
         let manifest: Manifest = onepod_os::files::versioned::parse(manifest).unwrap();
         let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();

@@ -110,3 +110,20 @@ pub(crate) fn admit_start(paths: &Paths) -> Result<(), BoxError> {
 pub(crate) fn forget(paths: &Paths) -> Result<(), BoxError> {
     Ok(files::remove(&paths.move_record())?)
 }
+
+#[test]
+fn a_start_continues_the_move_of_ec7167d7_and_keeps_its_fields() {
+    use serde_json::Value;
+
+    let stored = include_str!("../../onepod/tests/data/stored/ec7167d7/move/move.json");
+    let root = tempfile::tempdir().unwrap();
+    let paths = Paths::new(root.path());
+    std::fs::create_dir_all(paths.backups()).unwrap();
+    std::fs::write(paths.move_record(), stored).unwrap();
+    admit_start(&paths).unwrap();
+    let written: Value = serde_json::from_slice(&std::fs::read(paths.move_record()).unwrap()).unwrap();
+    let expected: Value = serde_json::from_str(&stored.replace("imported", "started")).unwrap();
+    for (field, value) in expected.as_object().unwrap() {
+        assert_eq!(written[field], *value, "{field}");
+    }
+}

@@ -128,6 +128,7 @@ mod tests {
             include_str!("../../../onepod/tests/data/stored/eb2bac68/database.sql"),
             include_str!("../../../onepod/tests/data/stored/2931480f/database.sql"),
             include_str!("../../../onepod/tests/data/stored/4469da95/database.sql"),
+            include_str!("../../../onepod/tests/data/stored/ec7167d7/database.sql"),
         ] {
             let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
             let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");

@@ -36,10 +36,11 @@ fn the_record_of_2931480f_is_read_and_written_with_all_its_fields() {
 }
 
 #[test]
-fn the_records_of_4469da95_are_read_and_written_with_all_their_fields() {
+fn the_records_of_4469da95_and_ec7167d7_are_read_and_written_with_all_their_fields() {
     for stored in [
         include_str!("../../../onepod/tests/data/stored/4469da95/recovery/record.xml"),
         include_str!("../../../onepod/tests/data/stored/4469da95/orders/record.xml"),
+        include_str!("../../../onepod/tests/data/stored/ec7167d7/recovery/record.xml"),
     ] {
         let written = json(&Record::decode(stored).unwrap().encode().unwrap());
         assert!(contains(&written, &json(stored)), "{written}");

@@ -108,6 +108,18 @@ mod tests {
 
     use super::*;
 
+    #[test]
+    fn reads_the_record_of_ec7167d7() {
+        let stored = include_str!("../../../onepod/tests/data/stored/ec7167d7/host/owner");
+        let expected = Record {
+            run: "6638c882f163f04d".to_owned(),
+            host: 0,
+            front_end: FrontEndId::new("10.215.200.2", 4124, "90ea16cb", Some("test/opennebula")),
+            replaced: vec!["ae2994f9f0363142".to_owned()],
+        };
+        assert_eq!(Record::parse(stored), Some(expected));
+    }
+
     proptest! {
         #[test]
         fn any_name_survives_a_record(name in proptest::option::of(any::<String>()), runs in 0..20_usize) {

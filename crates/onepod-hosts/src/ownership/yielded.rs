@@ -67,9 +67,12 @@ pub(super) async fn load(rows: Rows<'_>) -> Result<Yielded, BoxError> {
     let Some((_, body)) = found.pop_first() else {
         return Ok(Yielded::default());
     };
-    Ok(versioned::parse(
-        &BASE64_STANDARD.decode(Document::parse(&body)?.root().text())?,
-    )?)
+    parse(&body)
+}
+
+fn parse(body: &str) -> Result<Yielded, BoxError> {
+    let json = BASE64_STANDARD.decode(Document::parse(body)?.root().text())?;
+    Ok(versioned::parse(&json)?)
 }
 
 impl Yielded {
@@ -96,4 +99,14 @@ impl Yielded {
             "REPLACE INTO system_attributes (name, body) VALUES ('{ROW}', '<HOSTS>{text}</HOSTS>')"
         ))
     }
+}
+
+#[test]
+fn reads_the_row_of_ec7167d7() {
+    let stored = include_str!("../../../onepod/tests/data/stored/ec7167d7/ownership/yielded.xml");
+    let entry = Entry {
+        manager: FrontEndId::new("10.215.63.1", 4124, "eead2155", Some("production/opennebula")),
+        before: Service::Enabled,
+    };
+    assert_eq!(parse(stored).unwrap().hosts, [(0, entry)].into());
 }

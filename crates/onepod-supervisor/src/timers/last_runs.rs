@@ -90,6 +90,7 @@ mod tests {
             ("eb2bac68", "2026-12-31"),
             ("2931480f", "2027-01-02"),
             ("4469da95", "2027-01-04"),
+            ("ec7167d7", "2027-01-10"),
         ] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
             assert!(last.has_run, "{release}");

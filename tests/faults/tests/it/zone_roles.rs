@@ -216,6 +216,11 @@ fn a_slave_of_4469da95_starts(bed: &mut TestBed) -> Result<()> {
     a_recorded_slave_starts(bed, "4469da95")
 }
 
+#[fault]
+fn a_slave_of_ec7167d7_starts(bed: &mut TestBed) -> Result<()> {
+    a_recorded_slave_starts(bed, "ec7167d7")
+}
+
 /// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
 fn a_recorded_slave_starts(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = concat!(

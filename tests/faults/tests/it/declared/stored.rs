@@ -22,6 +22,11 @@ fn the_records_of_4469da95_still_count(bed: &mut TestBed) -> Result<()> {
     the_records_still_count(bed, "4469da95")
 }
 
+#[fault]
+fn the_records_of_ec7167d7_still_count(bed: &mut TestBed) -> Result<()> {
+    the_records_still_count(bed, "ec7167d7")
+}
+
 fn the_records_still_count(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/onepod/tests/data/stored");
     let sample = stored.join(release).join("declared");

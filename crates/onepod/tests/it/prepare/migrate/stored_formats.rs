@@ -110,6 +110,11 @@ async fn continues_after_4469da95() {
 }
 
 #[tokio::test]
+async fn continues_after_ec7167d7() {
+    continues_after("ec7167d7").await;
+}
+
+#[tokio::test]
 async fn writes_what_earlier_releases_read_and_refuses_newer_formats_by_name() {
     let world = World::new().await;
     let paths = &world.front.paths;
@@ -121,7 +126,7 @@ async fn writes_what_earlier_releases_read_and_refuses_newer_formats_by_name() {
         .await;
     assert_eq!(serde_json::from_str::<Value>(&row[0]).unwrap(), marker);
     assert_eq!(marker["version"], 1);
-    let earlier = json(&sample("4469da95").join("volume/.onepod/migration.json"));
+    let earlier = json(&sample("ec7167d7").join("volume/.onepod/migration.json"));
     for (field, value) in earlier.as_object().unwrap() {
         let kind = marker.get(field).map(std::mem::discriminant);
         assert_eq!(kind, Some(std::mem::discriminant(value)), "{field}");
