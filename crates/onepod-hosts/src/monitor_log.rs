@@ -30,9 +30,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// In characters.
 const MAX_REASON_LENGTH: usize = 600;
 
+pub(crate) const MESSAGE_PREFIX: &str = "onepod-host-check-";
+
 /// A message that monitord does not know, and therefore logs.
 pub(super) fn unique_message() -> String {
-    format!("onepod-host-check-{:016x}", rand::random::<u64>())
+    format!("{MESSAGE_PREFIX}{:016x}", rand::random::<u64>())
 }
 
 pub(super) async fn has_received(message: &str, paths: &Paths) -> bool {

@@ -5,6 +5,7 @@
 //!   differ from their next start on.
 //! - A host has a `record` of the run that manages it. [`guard`](crate::guard) lets a command run there only if that is this run.
 //! - A run that finds another record has the host ask that front-end whether it lives (`survey`), and `decide` says what follows.
+//! - With its record, a host gets one of the `keys` with which it signs its `reports`.
 //! - A front-end that stands back keeps the hosts offline in its own database (`yielded`), so that oned leaves them alone.
 //!
 //! `watch` does this beside oned, and `admit` for a host that a driver needs first. Only the start of a database that was set back
@@ -33,6 +34,7 @@ mod admit;
 mod collisions;
 mod contest;
 mod decide;
+mod keys;
 mod listing;
 mod question;
 mod record;
@@ -122,6 +124,8 @@ struct State {
     listed_at: Option<Instant>,
     /// `None` until it has been read from the database.
     yielded: Option<Yielded>,
+    /// The keys as they were last read from the database or written there.
+    stored_keys: Option<keys::Keys>,
     standings: BTreeMap<i32, Standing>,
     /// The hosts that a survey is visiting on its own.
     busy: BTreeSet<i32>,
@@ -235,6 +239,16 @@ impl Shared {
     fn update(&self, change: impl FnOnce(&mut State)) {
         self.state.send_modify(change);
         view::publish(self);
+    }
+
+    /// `None` before the first listing. A change notifies nobody.
+    fn with_filter<T>(&self, visit: impl FnOnce(&mut reports::Filter) -> T) -> Option<T> {
+        let mut result = None;
+        self.heard.send_if_modified(|heard| {
+            result = heard.filter.as_mut().map(visit);
+            false
+        });
+        result
     }
 
     /// Has the hosts listed again, and waits for that.

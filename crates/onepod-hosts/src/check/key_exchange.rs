@@ -1,5 +1,5 @@
 //! OpenSSH 9's default key exchange, sntrup761, costs the client over ten times as much as all the rest of a host's check. It protects
-//! recorded traffic from a later quantum computer, but a check sends no secrets.
+//! recorded traffic from a later quantum computer, but these logins send no password, and nothing of a guest.
 
 use onepod_os::process::tool::Tools;
 

@@ -110,7 +110,7 @@ agent_target() {
 
 # Fails with what is wrong with this host's monitoring agent.
 agent() {
-  local pid age program replaced now
+  local pid age program replaced now machine
   # The command line is: ruby DIRECTORY/im/DRIVER.d/monitord-client.rb DRIVER HOST_ID HOST_NAME
   read -r pid age _ program _ < <(ps -ww -u "$UID" -o pid=,etimes=,args= --sort=-etimes | awk -v id="$id" '$4 ~ /\/monitord-client\.rb$/ && $6 == id')
   [[ $pid ]] || { echo "does not run"; return 1; }
@@ -119,6 +119,12 @@ agent() {
   now=$(date +%s)
   # Drivers from the future say only that the clock was set back.
   ((${replaced:-0} <= now - age + 1 || replaced > now)) || { echo "is older than its drivers"; return 1; }
+  # A host that has no key, or could not store one, gains nothing from a new agent.
+  read -r machine 2>/dev/null </etc/machine-id
+  if [[ $(sed -n 2p ~/.front-end/"$machine"/owner 2>/dev/null) && $(grep -csz ^ONEPOD_SIGNS= "/proc/$pid/environ") == 0 ]]; then
+    echo "does not sign its reports"
+    return 1
+  fi
   agent_target "$pid"
 }
 

@@ -2,9 +2,29 @@
 
 # Ruby loads this into the vendor's monitoring agent on a hypervisor (im/lib/monitord_client.rb, 7.0.2 to 7.4.0).
 require 'fileutils'
+require 'openssl'
 require 'socket'
 
-# Signs the agent's reports with its host's name, and notes since when nobody listens at the front-end's address.
+# Adds a second line to what a socket sends: the host's name, and the first line's signature (ownership/reports.rs).
+module OnepodSignature
+  # Its second line is the host's key, which a front-end may replace while the agent runs.
+  RECORD = File.join(__dir__, 'owner')
+
+  def self.of(report)
+    key = File.readlines(RECORD, chomp: true)[1]
+    [OpenSSL::HMAC.digest('SHA256', key, report)].pack('m0') if key
+  rescue StandardError
+    # The front-end notices an unsigned report, and sends the key again.
+    nil
+  end
+
+  # The agent's arguments are the driver, the host's id and the host's name.
+  def send(report, *rest)
+    super("#{report}\n#{[ARGV[2], OnepodSignature.of(report)].compact.join(' ')}", *rest)
+  end
+end
+
+# Signs the agent's reports, and notes since when nobody listens at the front-end's address.
 module OnepodAgent
   # By its age, a restored front-end knows at once that the host's manager is gone.
   NOTE = File.join(__dir__, 'unanswered')
@@ -13,6 +33,7 @@ module OnepodAgent
 
   def initialize(address, port, *)
     super
+    [TCPSocket, UDPSocket].each { |socket| socket.prepend(OnepodSignature) }
     Thread.new do
       loop do
         note_contact(address, port)
@@ -22,11 +43,6 @@ module OnepodAgent
   end
 
   private
-
-  # The agent's arguments are the driver, the host's id and the host's name.
-  def pack(data)
-    "#{super}\n#{ARGV[2]}"
-  end
 
   def note_contact(address, port)
     if listens?(address, port)

@@ -29,5 +29,6 @@ export ONEPOD_FRONT_END ONEPOD_EXPECT_RUN ONEPOD_SSH_OPTIONS
 
 # An agent that cannot get this code still works, and only signs nothing.
 if [[ $onepod_agent ]] && { mkdir -p "$onepod_folder" && echo "$onepod_agent" >"$onepod_folder/agent.rb"; } 2>/dev/null; then
-  export RUBYOPT="$RUBYOPT -r$onepod_folder/agent.rb"
+  # The checks of a host find ONEPOD_SIGNS in the environment of its agent.
+  export RUBYOPT="$RUBYOPT -r$onepod_folder/agent.rb" ONEPOD_SIGNS=yes
 fi

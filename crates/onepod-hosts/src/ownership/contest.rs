@@ -112,7 +112,7 @@ async fn gather(moment: Moment, shared: &Shared) -> BTreeMap<i32, Case> {
         } else {
             Purpose::Looks
         };
-        (id, survey::survey(&name, purpose, shared).await.ok())
+        (id, survey::survey((id, &name), purpose, shared).await.ok())
     };
     let mut sightings = stream::iter(names).map(visit).buffer_unordered(CONCURRENT_LOGINS);
     let collect = async {

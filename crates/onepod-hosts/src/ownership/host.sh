@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs on a hypervisor as oneadmin, before a call of `survey`, `claim` or `guests`. Prints facts as state.sh does.
+# Runs on a hypervisor as oneadmin, before calls of its functions. Prints facts as state.sh does.
 # shellcheck disable=SC2154,SC2016
 
 # VARIABLES
@@ -57,7 +57,19 @@ survey() {
   if [[ -e $folder/unanswered ]] && since=$(stat -c %Y "$folder/unanswered" 2>/dev/null); then fact unanswered $(($(date +%s) - since)); fi
 }
 
-# claim EXPECTED_RUN REPLACED_RUNS HOST_ID: writes this run's record, unless another front-end has written one since the survey.
+# signing HOST_ID KEY: says why the host's reports are not signed with that key. A host without an agent has no such reason.
+signing() {
+  local pid other
+  [[ $(sed -n 2p "$folder/owner" 2>/dev/null) == "$2" ]] || { fact cannot-sign "it lacks its key"; return; }
+  while read -r pid other; do
+    if [[ $other == "$1" && $(grep -csz ^ONEPOD_SIGNS= "/proc/$pid/environ") == 0 ]]; then
+      fact cannot-sign "its agent lacks the code for that"
+    fi
+  done < <(agents)
+}
+
+# claim EXPECTED_RUN REPLACED_RUNS HOST_ID KEY: writes this run's record, unless another front-end has written one since the survey.
+# The key is the record's second line, so it goes when any other front-end claims the host.
 claim() {
   [[ -d $folder ]] || mkdir -p "$folder" || exit
   exec 9>"$folder/lock" || exit
@@ -65,7 +77,8 @@ claim() {
   flock --timeout 5 9 2>/dev/null
   read_record
   [[ ${record%% *} == "$1" || ${record%% *} == "$run" ]] || { fact claim lost; exit; }
-  echo "$run $3 $own_address $own_words $2" >"$folder/new" && mv "$folder/new" "$folder/owner" || exit
+  install -m 600 /dev/null "$folder/new" || exit
+  printf '%s\n' "$run $3 $own_address $own_words $2" "$4" >"$folder/new" && mv "$folder/new" "$folder/owner" || exit
   [[ ! -e $folder/unanswered ]] || rm -f "$folder/unanswered"
   exec 9>&-
   fact claim won

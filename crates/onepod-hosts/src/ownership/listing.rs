@@ -7,6 +7,8 @@ use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
 use onepod_settings::Settings;
 
+use super::keys::Keys;
+use super::reports::Filter;
 use super::{Shared, State, yielded};
 use crate::HostState;
 
@@ -32,21 +34,38 @@ pub(super) struct Listed {
 /// Brings the hosts of the state up to date, and forgets what it knew of deleted ones.
 pub(super) async fn refresh(shared: &Shared, settings: &Settings) -> Result<(), BoxError> {
     let rows = Rows::new(settings, &shared.paths);
-    let hosts = read(rows).await?;
+    let names = rows.select(["oid", "name"], "host_pool", "TRUE").await?;
+    let hosts = read_machines(&names, rows).await?;
+    if shared.state.borrow().stored_keys.is_none() {
+        let keys = Keys::load(rows).await?;
+        shared
+            .state
+            .send_modify(|state| state.stored_keys = Some(keys.clone()));
+        shared
+            .heard
+            .send_modify(|heard| heard.filter = Some(Filter::new(keys)));
+    }
+    // No survey visits such a host, so nobody would notice that its agent can no longer sign.
+    let is_surveyed = |id: i32| shared.claims_hosts && hosts.get(&id).is_some_and(|host| !host.is_shared);
+    shared.with_filter(|filter| filter.learn(&names, is_surveyed));
     if shared.state.borrow().yielded.is_none() {
         let yielded = yielded::load(rows).await?;
         shared.state.send_modify(|state| state.yielded = Some(yielded));
     }
-    shared.heard.send_if_modified(|heard| {
-        heard
-            .filter
-            .learn(hosts.iter().map(|(id, host)| (*id, host.name.as_str())));
-        false
-    });
     if shared.state.borrow().hosts != hosts {
         shared.update(|state| replace_hosts(state, hosts));
         shared.wants_checks.notify_one();
         shared.wants_contest.notify_one();
+    }
+    store_keys(shared, rows).await
+}
+
+/// New keys are first stored when a host has signed with one. Until then, the next start can as well generate others.
+async fn store_keys(shared: &Shared, rows: Rows<'_>) -> Result<(), BoxError> {
+    let keys = shared.with_filter(|filter| filter.keys.clone());
+    if let Some(keys) = keys.filter(|keys| shared.state.borrow().stored_keys.as_ref() != Some(keys)) {
+        keys.store(rows).await?;
+        shared.state.send_modify(|state| state.stored_keys = Some(keys));
     }
     Ok(())
 }
@@ -61,23 +80,26 @@ fn replace_hosts(state: &mut State, hosts: BTreeMap<i32, Listed>) {
     state.hosts = hosts;
 }
 
-async fn read(rows: Rows<'_>) -> Result<BTreeMap<i32, Listed>, BoxError> {
-    let names = rows.select(["oid", "name"], "host_pool", IS_MACHINE).await?;
+/// The hosts without those of the dummy driver.
+async fn read_machines(
+    names: &BTreeMap<i32, String>,
+    rows: Rows<'_>,
+) -> Result<BTreeMap<i32, Listed>, BoxError> {
     if names.is_empty() {
         return Ok(BTreeMap::new());
     }
     let column =
         format!("CAST(state * {STATE_UNIT} + ({IS_SHARED}) * {SHARED_BIT} + ({IS_NEW}) * {NEW_BIT} AS CHAR)");
-    let numbers = rows.select(["oid", &column], "host_pool", "TRUE").await?;
-    let listed = |(id, name): (i32, String)| {
+    let numbers = rows.select(["oid", &column], "host_pool", IS_MACHINE).await?;
+    let listed = |(&id, name): (&i32, &String)| {
         let number: i32 = numbers.get(&id)?.parse().ok()?;
         let host = Listed {
-            name,
+            name: name.clone(),
             state: host::State::from(number / STATE_UNIT).into(),
             is_shared: number & SHARED_BIT != 0,
             is_new: number & NEW_BIT != 0,
         };
         Some((id, host))
     };
-    Ok(names.into_iter().filter_map(listed).collect())
+    Ok(names.iter().filter_map(listed).collect())
 }

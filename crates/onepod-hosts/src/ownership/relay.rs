@@ -40,9 +40,10 @@ const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
 const MAX_STRANGERS: usize = 32;
 
 /// What has arrived at the port.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Heard {
-    pub(super) filter: Filter,
+    /// `None` before the first listing.
+    pub(super) filter: Option<Filter>,
     /// The time of the last report of each, and the address from which it came.
     pub(super) foreign_agents: BTreeMap<ForeignAgent, (Instant, IpAddr)>,
     /// For each front-end that stands back, when it has last asked for each host.
@@ -87,12 +88,8 @@ fn report_overdue_states(shared: &Shared) {
         return;
     };
     let time = Periods::of(&configuration).longest_gap_of_states();
-    let mut hosts = Vec::new();
-    shared.heard.send_if_modified(|heard| {
-        hosts = heard.filter.take_overdue(time, Instant::now());
-        false
-    });
-    if !hosts.is_empty() {
+    let hosts = shared.with_filter(|filter| filter.take_overdue(time, Instant::now()));
+    if let Some(hosts) = hosts.filter(|hosts| !hosts.is_empty()) {
         look_again(&hosts, &shared.paths);
     }
 }
@@ -117,7 +114,7 @@ async fn receive(socket: UdpSocket, monitord: SocketAddr, shared: Arc<Shared>) {
     while socket.readable().await.is_ok() {
         let mut message = Vec::with_capacity(MAX_DATAGRAM_BYTES);
         if let Ok((_, source)) = socket.try_recv_buf_from(&mut message)
-            && is_own_report(&message, source.ip(), &shared)
+            && is_own_report(&message, source.ip(), &shared).await
         {
             // A report is lost while monitord does not run, as without the relay.
             let _ = sender.send_to(&message, monitord).await;
@@ -162,20 +159,36 @@ async fn serve(
         return Ok(());
     }
     stream.read_to_end(&mut message).await?;
-    if !message.is_empty() && stream.limit() > 0 && is_own_report(&message, source, shared) {
+    if !message.is_empty() && stream.limit() > 0 && is_own_report(&message, source, shared).await {
         TcpStream::connect(monitord).await?.write_all(&message).await?;
     }
     Ok(())
 }
 
-fn is_own_report(message: &[u8], source: IpAddr, shared: &Shared) -> bool {
+async fn is_own_report(message: &[u8], source: IpAddr, shared: &Shared) -> bool {
+    // Until the first listing, it is not known which hosts sign. Before the services start, no monitord waits for the report.
+    let awaits_listing = shared.heard.borrow().filter.is_none() && shared.state.borrow().listed_at.is_some();
+    if awaits_listing {
+        shared.list_again(LISTING_TIMEOUT).await;
+    }
+    let verdict = shared.with_filter(|filter| filter.judge(message, Instant::now()));
+    let verdict = verdict.unwrap_or_default();
+    if verdict.wants_listing {
+        shared.wants_listing.notify_one();
+    }
+    if let Some(host) = verdict.doubted_host {
+        tracing::info!("hosts: ignoring reports from {source} that lack the signature of host {host}");
+        shared.doubt(host);
+    }
+    if let Some(agent) = verdict.foreign_agent {
+        note_foreign_agent(agent, source, shared);
+    }
+    verdict.passes
+}
+
+fn note_foreign_agent(agent: ForeignAgent, source: IpAddr, shared: &Shared) {
     let now = Instant::now();
-    let mut is_own = true;
     let is_news = shared.heard.send_if_modified(|heard| {
-        let Some(agent) = heard.filter.foreign_agent(message, now) else {
-            return false;
-        };
-        is_own = false;
         let has_room =
             heard.foreign_agents.len() < MAX_STRANGERS || heard.foreign_agents.contains_key(&agent);
         has_room && heard.foreign_agents.insert(agent, (now, source)).is_none()
@@ -183,7 +196,6 @@ fn is_own_report(message: &[u8], source: IpAddr, shared: &Shared) -> bool {
     if is_news {
         view::publish(shared);
     }
-    is_own
 }
 
 /// `None` without the lease: a standby may have taken over, and must not take this pod for another installation.

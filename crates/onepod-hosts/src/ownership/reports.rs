@@ -1,28 +1,37 @@
-//! Tells the reports of this cloud's agents from those of another cloud's agents at the same address. Pure.
+//! Decides which messages at the monitoring port reach monitord. Pure.
 //!
-//! A report names its host only by an id, which both clouds have. The agents that a front-end starts therefore add the host's name as
-//! a second line (`guard/agent.rb`), which monitord does not read (7.0.2 to 7.4.0, `Message::parse_from`).
+//! A report names its host only by an id. The agents that a front-end starts add a second line (`guard/agent.rb`), which monitord does
+//! not read (7.0.2 to 7.4.0, `Message::parse_from`): the host's name, and the first line's HMAC once the host has its key. After a host's
+//! first signed beacon, only its signed reports count. Until then, the name tells its agent from that of another cloud.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::keys::Keys;
 use super::record::word;
+use crate::monitor_log::MESSAGE_PREFIX;
 
-/// For so long after a signed beacon, which comes every 30 s by default, a report without a name is from another agent.
-const SIGNED_TIME: Duration = Duration::from_secs(100);
+/// Anybody can send a report, so reports cause a login to a host, or a listing of the hosts, at most this often.
+const SURVEY_PAUSE: Duration = Duration::from_mins(1);
+const LISTING_PAUSE: Duration = Duration::from_secs(4);
 
-#[derive(Debug, Default)]
+/// monitord itself drops these reports if their host does not exist.
+const REPORTS_OF_HOST: [&str; 3] = ["BEACON_HOST", "MONITOR_HOST", "SYSTEM_HOST"];
+
 pub(super) struct Filter {
+    pub(super) keys: Keys,
     hosts: BTreeMap<i32, Host>,
+    last_listing_request: Option<Instant>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Host {
     /// An agent keeps the name that its host had at its start.
     names: BTreeSet<String>,
-    last_signed_beacon: Option<Instant>,
+    may_require_signature: bool,
+    last_survey_request: Option<Instant>,
     /// The time of its last report of states, or of its first other report.
     awaits_states_since: Option<Instant>,
 }
@@ -31,50 +40,89 @@ struct Host {
 pub(super) struct ForeignAgent {
     /// The id under which it reports.
     pub(super) host: i32,
-    /// `None` for the agent of an earlier release.
+    /// `None` for an agent that adds no name.
     pub(super) name: Option<String>,
 }
 
+/// What follows from a message. The default only drops it.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Verdict {
+    pub(super) passes: bool,
+    pub(super) foreign_agent: Option<ForeignAgent>,
+    /// A host that has signed before. A survey finds out whether it still can.
+    pub(super) doubted_host: Option<i32>,
+    /// The host may be new, or has begun to sign, which the next listing stores.
+    pub(super) wants_listing: bool,
+}
+
+struct Report<'a> {
+    line: &'a str,
+    kind: &'a str,
+    host: i32,
+    name: Option<String>,
+    signature: &'a str,
+}
+
 impl Filter {
-    pub(super) fn learn<'a>(&mut self, hosts: impl Iterator<Item = (i32, &'a str)>) {
-        for (id, name) in hosts {
-            self.hosts
-                .entry(id)
-                .or_default()
-                .names
-                .insert(word(name).to_ascii_lowercase());
+    pub(super) fn new(keys: Keys) -> Self {
+        Self {
+            keys,
+            hosts: BTreeMap::new(),
+            last_listing_request: None,
         }
     }
 
-    /// `None` if monitord may have the message, which includes everything that is not a report of a known host.
-    pub(super) fn foreign_agent(&mut self, message: &[u8], now: Instant) -> Option<ForeignAgent> {
-        let text = str::from_utf8(message).ok()?;
-        let (report, signature) = text.split_once('\n').unwrap_or((text, ""));
-        let mut words = report.split(' ');
-        let (kind, id) = (words.next()?, words.nth(1)?.parse().ok()?);
-        let host = self.hosts.get_mut(&id)?;
-        if signature.is_empty() {
-            let signs = host
-                .last_signed_beacon
-                .is_some_and(|time| now < time + SIGNED_TIME);
-            if !signs {
-                host.note_report(kind, now);
-            }
-            return signs.then_some(ForeignAgent { host: id, name: None });
+    /// `names` has all hosts of the database.
+    pub(super) fn learn(
+        &mut self,
+        names: &BTreeMap<i32, String>,
+        may_require_signature: impl Fn(i32) -> bool,
+    ) {
+        self.hosts.retain(|id, _| names.contains_key(id));
+        self.keys
+            .signing_hosts
+            .retain(|id| names.contains_key(id) && may_require_signature(*id));
+        for (id, name) in names {
+            let host = self.hosts.entry(*id).or_default();
+            host.names.insert(word(name).to_ascii_lowercase());
+            host.may_require_signature = may_require_signature(*id);
         }
-        let name = word(signature).to_ascii_lowercase();
-        if !host.names.contains(&name) {
-            return Some(ForeignAgent {
-                host: id,
-                name: Some(name),
-            });
+    }
+
+    pub(super) fn judge(&mut self, message: &[u8], now: Instant) -> Verdict {
+        let mut verdict = Verdict::default();
+        let Some(report) = Report::parse(message) else {
+            verdict.passes = message.starts_with(MESSAGE_PREFIX.as_bytes());
+            return verdict;
+        };
+        let id = report.host;
+        let Some(host) = self.hosts.get_mut(&id) else {
+            verdict.passes = REPORTS_OF_HOST.contains(&report.kind);
+            verdict.wants_listing = take_turn(&mut self.last_listing_request, LISTING_PAUSE, now);
+            return verdict;
+        };
+        let foreign_agent = ForeignAgent {
+            host: id,
+            name: report.name,
+        };
+        if self.keys.is_signed_by(id, report.line, report.signature) {
+            verdict.passes = true;
+            // The front-end also has single reports sent by hosts whose agent does not sign.
+            verdict.wants_listing = report.kind == "BEACON_HOST"
+                && host.may_require_signature
+                && self.keys.signing_hosts.insert(id);
+        } else if (foreign_agent.name.as_ref()).is_some_and(|name| !host.names.contains(name)) {
+            verdict.foreign_agent = Some(foreign_agent);
+        } else if self.keys.signing_hosts.contains(&id) {
+            verdict.doubted_host = take_turn(&mut host.last_survey_request, SURVEY_PAUSE, now).then_some(id);
+            verdict.foreign_agent = foreign_agent.name.is_none().then_some(foreign_agent);
+        } else {
+            verdict.passes = true;
         }
-        // The front-end also has single reports sent by hosts whose agent does not sign.
-        if kind == "BEACON_HOST" {
-            host.last_signed_beacon = Some(now);
+        if verdict.passes && (report.kind == "STATE_VM" || host.awaits_states_since.is_none()) {
+            host.awaits_states_since = Some(now);
         }
-        host.note_report(kind, now);
-        None
+        verdict
     }
 
     /// The hosts whose agents report, but no states within that time. States alone come by TCP, and leave no trace in the database.
@@ -93,100 +141,39 @@ impl Filter {
     }
 }
 
-impl Host {
-    fn note_report(&mut self, kind: &str, now: Instant) {
-        if kind == "STATE_VM" || self.awaits_states_since.is_none() {
-            self.awaits_states_since = Some(now);
-        }
+impl<'a> Report<'a> {
+    /// Accepts only the agents' own spelling. monitord is more lenient, and must not find another host in a message than this does.
+    fn parse(message: &'a [u8]) -> Option<Self> {
+        let text = str::from_utf8(message).ok()?;
+        let (line, addition) = text.split_once('\n').unwrap_or((text, ""));
+        let mut words = line.split(' ');
+        let mut next = |is_valid: fn(u8) -> bool| {
+            words
+                .next()
+                .filter(|word| !word.is_empty() && word.bytes().all(is_valid))
+        };
+        let kind = next(|byte| byte.is_ascii_uppercase() || byte == b'_')?;
+        let _outcome = next(|byte| byte.is_ascii_uppercase())?;
+        let host = next(|byte| byte.is_ascii_digit())?.parse().ok()?;
+        let (name, signature) = addition.split_once(' ').unwrap_or((addition, ""));
+        Some(Self {
+            line,
+            kind,
+            host,
+            name: (!name.is_empty()).then(|| word(name).to_ascii_lowercase()),
+            signature,
+        })
     }
+}
+
+/// Whether the pause after the `last` turn is over. If so, the next one begins.
+fn take_turn(last: &mut Option<Instant>, pause: Duration, now: Instant) -> bool {
+    let is_due = last.is_none_or(|last| now >= last + pause);
+    if is_due {
+        *last = Some(now);
+    }
+    is_due
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const STATE: &str = "STATE_VM SUCCESS 0 1799000000 eNoDAAAAAAE=";
-    const BEACON: &str = "BEACON_HOST SUCCESS 0 1799000000 eNoDAAAAAAE=";
-
-    #[test]
-    fn states_that_stop_are_named_once_in_each_period() {
-        let (mut filter, start) = (Filter::default(), Instant::now());
-        filter.learn([(0, "kvm-1"), (1, "without-agent")].into_iter());
-        for (seconds, message, overdue) in [
-            (0, BEACON, &[][..]),
-            (180, STATE, &[]),
-            (360, BEACON, &[]),
-            (390, BEACON, &[0]),
-            (420, BEACON, &[]),
-            (630, BEACON, &[0]),
-        ] {
-            let now = start + Duration::from_secs(seconds);
-            assert_eq!(filter.foreign_agent(message.as_bytes(), now), None);
-            assert_eq!(
-                filter.take_overdue(Duration::from_secs(195), now),
-                overdue,
-                "after {seconds} s"
-            );
-        }
-    }
-
-    #[test]
-    fn only_the_agent_of_the_own_host_is_heard() {
-        let mut filter = Filter::default();
-        filter.learn([(0, "KVM-1")].into_iter());
-        filter.learn([(0, "renamed")].into_iter());
-        let start = Instant::now();
-        let foreign = |name: Option<&str>| {
-            Some(ForeignAgent {
-                host: 0,
-                name: name.map(str::to_owned),
-            })
-        };
-        for (what, seconds, message, expected) in [
-            ("an agent of an earlier release", 0, STATE.to_owned(), None),
-            (
-                "a requested report",
-                0,
-                "MONITOR_HOST SUCCESS 0 1 eA==\nkvm-1".to_owned(),
-                None,
-            ),
-            ("the same agent afterwards", 0, STATE.to_owned(), None),
-            (
-                "another host",
-                0,
-                format!("{STATE}\nlab-1"),
-                foreign(Some("lab-1")),
-            ),
-            (
-                "a name for the terminal",
-                0,
-                format!("{STATE}\n\x1b[2J `a`"),
-                foreign(Some("__2j__a_")),
-            ),
-            ("the own agent", 1, format!("{BEACON}\nkvm-1"), None),
-            (
-                "the own agent after a rename",
-                1,
-                format!("{STATE}\nrenamed"),
-                None,
-            ),
-            ("an old agent beside it", 2, STATE.to_owned(), foreign(None)),
-            ("an old agent in its place", 200, STATE.to_owned(), None),
-            (
-                "an unknown host",
-                2,
-                "STATE_VM SUCCESS 9 1 eA==\nlab-1".to_owned(),
-                None,
-            ),
-            (
-                "a message of `host check`",
-                2,
-                "onepod-check-1-udp\n".to_owned(),
-                None,
-            ),
-        ] {
-            let now = start + Duration::from_secs(seconds);
-            assert_eq!(filter.foreign_agent(message.as_bytes(), now), expected, "{what}");
-        }
-    }
-}
+mod tests;

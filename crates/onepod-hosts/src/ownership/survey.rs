@@ -24,9 +24,20 @@ pub(super) enum Claim {
     Lost,
 }
 
-pub(super) async fn survey(name: &str, purpose: Purpose, shared: &Shared) -> Result<Sighting, BoxError> {
-    let facts = run(name, &format!("survey {}", purpose.name()), shared).await?;
+pub(super) async fn survey(
+    (id, name): (i32, &str),
+    purpose: Purpose,
+    shared: &Shared,
+) -> Result<Sighting, BoxError> {
+    let call = format!("signing {id} {}; survey {}", key_of(id, shared)?, purpose.name());
+    let facts = run(name, &call, shared).await?;
     let line = facts.get("record")?;
+    if let Ok(reason) = facts.get("cannot-sign")
+        && shared.with_filter(|filter| filter.keys.signing_hosts.remove(&id)) == Some(true)
+    {
+        tracing::info!("hosts: unsigned reports of {name} count until it signs again, because {reason}");
+        shared.wants_listing.notify_one();
+    }
     let asked = facts.get("asked").ok().and_then(|asked| {
         let (address, port) = asked.split_once(' ')?;
         Some(FrontEndId::new(address, port.parse().ok()?, "", None))
@@ -60,7 +71,11 @@ pub(super) async fn claim(
     shared: &Shared,
 ) -> Result<Claim, BoxError> {
     let replaced = Record::replaced_word(&sighting.replaced_after(basis, &shared.me));
-    let mut call = format!("claim {} {replaced} {id}", quoted(&sighting.first_word));
+    let mut call = format!(
+        "claim {} {replaced} {id} {}",
+        quoted(&sighting.first_word),
+        key_of(id, shared)?
+    );
     if basis.replaces_another() {
         call = format!("{call}; dismiss {id}");
     }
@@ -68,6 +83,12 @@ pub(super) async fn claim(
         "won" => Ok(Claim::Won),
         _ => Ok(Claim::Lost),
     }
+}
+
+/// It travels in the script, which no list of the host's processes shows.
+fn key_of(id: i32, shared: &Shared) -> Result<String, BoxError> {
+    let key = shared.with_filter(|filter| filter.keys.of_host(id));
+    Ok(key.ok_or("the hosts have not been listed yet")?)
 }
 
 pub(super) async fn run(name: &str, call: &str, shared: &Shared) -> Result<Facts, BoxError> {

@@ -102,7 +102,7 @@ pub(super) async fn carry_out(
     let settings = &pod.settings();
     let visit = |(id, name): (i32, String)| async move {
         let sighting = match collisions::expect_none(&name, shared, settings).await {
-            Ok(()) => survey::survey(&name, Purpose::Looks, shared).await,
+            Ok(()) => survey::survey((id, &name), Purpose::Looks, shared).await,
             Err(error) => Err(error),
         };
         (id, name, sighting)

@@ -92,7 +92,7 @@ pub(super) async fn check(id: i32, shared: &Shared) {
         return;
     }
     let mut case = contest::case(id, &shared.state.borrow());
-    case.sighting = survey::survey(&shared.name_of(id), Purpose::Looks, shared)
+    case.sighting = survey::survey((id, &shared.name_of(id)), Purpose::Looks, shared)
         .await
         .ok();
     let at = Instant::now();

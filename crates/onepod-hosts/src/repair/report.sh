@@ -14,7 +14,9 @@ if grep -q 'PUBLIC KEY' "$agent_config"; then exit; fi
 data=$(for probe in "$directory/im/$driver-probes.d/host/monitor"/*; do
   [[ ! -x $probe ]] || LANG=C "$probe" "$driver" "$id" "$name" <"$agent_config" || exit
 done)
-# The second line signs the report, as in guard/agent.rb.
-ruby -r "$directory/im/lib/monitord_client" -e 'name = ARGV.pop; client = MonitorClient.new(*ARGV)
-  client.define_singleton_method(:pack) { |text| "#{super(text)}\n#{name}" }
-  client.monitor_host_udp(true, STDIN.read.strip)' "$address" "$port" "$id" "$name" <<<"$data"
+# The agent's own copy of guard/agent.rb signs the report as it signs the agent's.
+read -r machine 2>/dev/null </etc/machine-id || machine=
+signer=~/.front-end/$machine/agent.rb
+[[ ! -e $signer ]] || export RUBYOPT="${RUBYOPT-} -r$signer"
+ruby -r "$directory/im/lib/monitord_client" -e 'MonitorClient.new(*ARGV.values_at(3, 4, 1)).monitor_host_udp(true, STDIN.read.strip)' \
+  "$driver" "$id" "$name" "$address" "$port" <<<"$data"

@@ -49,7 +49,9 @@ impl Part {
     pub(crate) fn tests(self) -> Tests {
         match self {
             Self::Faults => Tests::Faults(FAULTS),
-            Self::Hosts => Tests::Faults("test(/^(tenants|hosts::following|hosts::ownership)::/)"),
+            Self::Hosts => {
+                Tests::Faults("test(/^(tenants|hosts::following|hosts::ownership|hosts::reports)::/)")
+            }
             Self::Sites => Tests::Faults("test(/^hosts::(dead|sites)::/)"),
             Self::Federation => Tests::Faults("test(/^federation::/) - test(/::series::/)"),
             Self::Isolation => Tests::Faults("test(/^federation::series::/)"),

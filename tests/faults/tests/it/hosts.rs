@@ -9,6 +9,7 @@ mod dead;
 mod following;
 mod misbehaving;
 mod ownership;
+mod reports;
 mod sites;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
