@@ -93,7 +93,7 @@ async fn counters_of(slave: &KnownZone, settings: &Settings, paths: &Paths) -> R
 /// The master has all rights that name a slave's objects. A slave often starts without its master, so that is no doubt.
 async fn ask_master(link: &Link, settings: &Settings, paths: &Paths) -> Evidence {
     let granted = in_time(async {
-        let master = logins::connect(link, &logins::one_key(settings, paths)?).await?;
+        let master = logins::connect(link, &logins::one_key(settings, paths)?, settings, paths).await?;
         Ok(grants::highest_ids(&master.client, link.zone_id).await?)
     });
     let mut evidence = Evidence::default();

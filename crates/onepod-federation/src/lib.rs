@@ -11,7 +11,7 @@
 //! These three are built from the other modules:
 //!
 //! * [`registry`] keeps the master's list of zones, and `addresses` checks a new entry.
-//! * [`logins`] gives the slaves the passwords that they must share with the master.
+//! * [`logins`] gives the slaves the passwords that they must share with the master, and `link_token` their login for that.
 //! * [`copy`] copies the shared tables from the master, for a new slave or for one that has diverged.
 //! * `ids` keeps a restored zone from giving out an id that another zone knows.
 //! * [`lag`] compares a slave with the master, because oned can lose a shared change without any report.
@@ -32,6 +32,7 @@ mod error;
 mod grpc;
 mod ids;
 pub mod lag;
+mod link_token;
 pub mod logins;
 mod pools;
 pub mod registry;

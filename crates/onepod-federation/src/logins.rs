@@ -15,6 +15,7 @@ use onepod_os::elsewhere::{LINK, LINK_ON_OWN_MASTER, STATUS_OF_MASTER};
 use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::format::hexadecimal;
 use onepod_os::paths::Paths;
+use onepod_os::token;
 use onepod_settings::auth::{self, Login};
 use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE, Link};
 use onepod_settings::{Secret, Settings};
@@ -22,6 +23,7 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use crate::link_token::Tokens;
 use crate::sql;
 
 /// The passwords that are valid now, and those that the master is about to set.
@@ -91,19 +93,14 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
     };
     let id = link_user(master).await?;
     let key = one_key(settings, paths)?;
-    let mut user = master.user_document(UserRef::Id(id)).await?;
+    let user = master.user_document(UserRef::Id(id)).await?;
     if Published::open(user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")), &key).as_ref() != Some(&wanted)
     {
         let attribute = format!("{LOGINS_ATTRIBUTE} = \"{}\"", wanted.seal(&key)?);
         let merge = [Int(id), Text(&attribute), Int(1)];
         master.execute("one.user.update", &merge).await?;
     }
-    if user.text_at("LOGIN_TOKEN/TOKEN").is_empty() {
-        let without_expiry = [Text(LINK_USER), Text(""), Int(-1), Int(-1)];
-        master.execute("one.user.login", &without_expiry).await?;
-        user = master.user_document(UserRef::Id(id)).await?;
-    }
-    Ok(Secret::new(user.text_at("LOGIN_TOKEN/TOKEN")))
+    Ok(Tokens::of(&user).own_or_new(master).await?)
 }
 
 /// The id of the link user. The user is in the group oneadmin, where no administrator of a tenant can change it.
@@ -124,11 +121,26 @@ pub struct Master {
     pub login: Login,
 }
 
-pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> {
+pub async fn connect(
+    link: &Link,
+    one_key: &Secret,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Master, BoxError> {
     let address = &link.master;
-    let client = Client::new(address.clone(), Credentials::new(LINK_USER, link.token.expose())?);
+    let log_in = |token: &Secret| {
+        Credentials::new(LINK_USER, token.expose()).map(|login| Client::new(address.clone(), login))
+    };
+    let mut user = log_in(&link.token)?.user_document(UserRef::Caller).await;
+    // The master may have replaced the link's token. A zone that has not joined yet has no users to look at.
+    if matches!(user, Err(Error::Authentication { .. }))
+        && token::is_generated_by_oned(link.token.expose())
+        && let Some(new) = Tokens::read(settings, paths).await.unwrap_or_default().own
+    {
+        user = log_in(&new)?.user_document(UserRef::Caller).await;
+    }
     let advice = format!("Run {LINK} again, and apply the Secret that it prints");
-    let user = match client.user_document(UserRef::Caller).await {
+    let user = match user {
         Err(error @ Error::Authentication { .. }) => {
             let message = format!(
                 "the master at {address} rejects the link: the link is outdated or belongs to another \

@@ -6,15 +6,19 @@ use one_xmlrpc::{Argument, Client, Endpoint, Error};
 use onepod_database::federation::is_same_address;
 use onepod_database::schema::Version;
 use onepod_os::elsewhere::{DELETE_ZONE_AND_LINK, LINK};
-use onepod_os::error::{BoxError, fail};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_settings::federation::Link;
 
 pub use crate::compat::running_role;
 use crate::ids::zone_counter;
 use crate::running::RunningRole;
+use crate::sql;
 
 /// The attribute of a zone with the id of the installation that has joined as this zone.
 const JOINED_BY: &str = "ONEPOD_JOINED_BY";
+
+/// The attribute with which a slave says that it has the token that replaces oned's.
+pub(crate) const HAS_NEW_TOKEN: &str = "ONEPOD_HAS_NEW_TOKEN";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Zone {
@@ -24,6 +28,7 @@ pub struct Zone {
     pub address: String,
     grpc_address: String,
     joined_by: String,
+    pub(crate) has_new_token: bool,
 }
 
 impl Zone {
@@ -49,10 +54,22 @@ pub async fn zones(client: &Client) -> Result<Vec<Zone>, Error> {
             address: zone.text_at("TEMPLATE/ENDPOINT").to_owned(),
             grpc_address: zone.text_at("TEMPLATE/ENDPOINT_GRPC").to_owned(),
             joined_by: zone.text_at(&format!("TEMPLATE/{JOINED_BY}")).to_owned(),
+            has_new_token: !zone.text_at(&format!("TEMPLATE/{HAS_NEW_TOKEN}")).is_empty(),
         }));
     });
     read.await?;
     Ok(zones)
+}
+
+/// The first column of a query's rows in each other zone. Fails if one of them does not answer.
+pub async fn query_other_zones(own: &Client, query: &str) -> Result<Vec<String>, BoxError> {
+    let own_id = own.own_zone().await?.id;
+    let mut values = Vec::new();
+    for zone in zones(own).await?.iter().filter(|zone| zone.id != own_id) {
+        let column = sql::column(&own.at(zone.address.parse()?), query).await;
+        values.extend(column.explain(|error| format!("cannot ask the zone {}: {error}", zone.name))?);
+    }
+    Ok(values)
 }
 
 /// Gives the master's own zone the name and the address from the settings.
@@ -255,6 +272,7 @@ mod tests {
             address: format!("http://to-{name}:2633/RPC2"),
             grpc_address: String::new(),
             joined_by: "one".to_owned(),
+            has_new_token: false,
         });
         let id = |name, host| {
             let address = format!("http://{host}:2633/RPC2").parse().unwrap();

@@ -166,7 +166,13 @@ pub async fn expect_following(settings: &Settings, paths: &Paths) -> Result<(), 
 
 /// Logs in to the master, and checks that the zone of the link can copy its tables.
 pub async fn ask_master(link: &Link, settings: &Settings, paths: &Paths) -> Result<Source, BoxError> {
-    let master = logins::connect(link, settings.one_key().ok_or("ONE_KEY is not set")?).await?;
+    let master = logins::connect(
+        link,
+        settings.one_key().ok_or("ONE_KEY is not set")?,
+        settings,
+        paths,
+    )
+    .await?;
     registry::check_master(&master.client, &Schema::installed(paths)?.local).await?;
     let zone = registry::linked_zone(&master.client, link).await?;
     Ok(Source { master, zone })

@@ -17,4 +17,5 @@ pub mod log;
 pub mod paths;
 pub mod process;
 pub mod quotations;
+pub mod token;
 pub mod wakeups;

@@ -26,7 +26,7 @@ pub async fn leave(
     front_end: &impl FrontEnd,
 ) -> Result<(), BoxError> {
     let one_key = logins::one_key(front_end.settings(), front_end.paths())?;
-    let master = match logins::connect(link, &one_key).await {
+    let master = match logins::connect(link, &one_key, front_end.settings(), front_end.paths()).await {
         Err(error) if without_master == WithoutMaster::Stay => {
             let advice = "Nothing was changed. If the master is lost for good, add --force";
             let message = format!("the master cannot be told: {error}. {advice}");

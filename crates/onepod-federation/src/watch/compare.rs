@@ -19,6 +19,7 @@ use tokio::time::sleep_until;
 use super::pod::{Pod, SOURCE, log_in};
 use crate::error::is_unreachable;
 use crate::lag::{self, Tracker};
+use crate::link_token::Tokens;
 use crate::logins::{self, Master};
 use crate::registry::{self, Zone};
 use crate::role;
@@ -97,6 +98,18 @@ impl Comparer {
             return Ok(vec![view]);
         }
         zones.retain(|zone| zone.id != own_id);
+        // The status names a token that stays, as while the master is quiesced.
+        match Tokens::read(&settings, pod.paths())
+            .await?
+            .revoke_old(&own, &zones)
+            .await
+        {
+            Ok(true) => {
+                tracing::info!("{SOURCE}: all zones have the links' new token, so the old one is revoked")
+            }
+            Ok(false) => {}
+            Err(error) => tracing::debug!("{SOURCE}: cannot revoke the links' old token: {error}"),
+        }
         self.compare_slaves(&own, zones, pod).await
     }
 
@@ -114,7 +127,11 @@ impl Comparer {
             role::expect_following(settings, pod.paths()).await?;
             let master = self.session.master(link, settings, pod).await;
             let master = master.explain(|error| explain_master(error, link, zones))?;
-            registry::linked_zone(&master.client, link).await?;
+            let zone = registry::linked_zone(&master.client, link).await?;
+            let tokens = Tokens::read(settings, pod.paths()).await?;
+            if let Err(error) = tokens.confirm(&master.client, &zone).await {
+                tracing::debug!("{SOURCE}: cannot confirm the links' new token: {error}");
+            }
             if logins::admit_master(&master, settings, pod.paths()).await? {
                 tracing::info!("{SOURCE}: oneadmin's password has changed on the master");
             }
@@ -228,7 +245,15 @@ impl Session {
             {
                 kept
             }
-            _ => logins::connect(link, &logins::one_key(settings, pod.paths())?).await?,
+            _ => {
+                logins::connect(
+                    link,
+                    &logins::one_key(settings, pod.paths())?,
+                    settings,
+                    pod.paths(),
+                )
+                .await?
+            }
         };
         Ok(self.0.insert(master).clone())
     }

@@ -69,7 +69,13 @@ impl Follower {
         let link = settings.zone_link().ok_or("the link is gone")?;
         if link.master != self.master {
             // The link of another federation must not redirect oned.
-            logins::connect(link, &logins::one_key(&settings, pod.paths())?).await?;
+            logins::connect(
+                link,
+                &logins::one_key(&settings, pod.paths())?,
+                &settings,
+                pod.paths(),
+            )
+            .await?;
         }
         let is_outdated = in_file != self.of_oned && in_file == *valid || link.master != self.master;
         if is_outdated && pod.is_idle(&log_in(pod)?).await? {
