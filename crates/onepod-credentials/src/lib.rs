@@ -5,7 +5,7 @@
 //! share (`serveradmin.rs`). If nothing has changed, that takes one call. The stage `credentials` prepares the files that oned
 //! needs before its start. A slave of a federation changes only its files.
 //!
-//! [`Watch`] applies the Secrets that change while the pod runs.
+//! [`Watch`] applies the Secrets that change while the pod runs, and [`accounts`] checks the tokens and drivers of all users.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,6 +24,7 @@ use onepod_settings::redaction;
 use onepod_status::{ServiceState, StatusBoard};
 use onepod_supervisor::handle::Handle;
 
+pub mod accounts;
 mod oneadmin;
 mod serveradmin;
 mod watch;

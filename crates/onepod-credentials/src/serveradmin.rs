@@ -7,11 +7,10 @@
 use std::collections::BTreeSet;
 
 use one_xmlrpc::User;
-use onepod_os::files;
 use onepod_os::format::hexadecimal;
+use onepod_os::{files, token};
 use onepod_settings::Secret;
 use onepod_settings::auth::{self, Login};
-use rand::distr::{Alphanumeric, SampleString as _};
 use sha2::{Digest as _, Sha256};
 
 use super::{ReconcileError, Run};
@@ -21,8 +20,6 @@ const SERVER_CIPHER: &str = "server_cipher";
 
 /// The files of the other services are in services.toml, see `auth_file` there.
 const FIREEDGE_FILE: &str = "sunstone_auth";
-
-const SECRET_LENGTH: usize = 64;
 
 /// A file with the login of a service.
 struct AuthFile {
@@ -83,18 +80,16 @@ impl Run<'_> {
         }
         let request = self.paths.serveradmin_rotation();
         let kept = kept.filter(|_| self.follows_master || !request.exists());
-        self.outcome.is_secret_weak =
-            given.is_none() && !self.follows_master && kept.is_some_and(has_form_of_oned);
+        self.outcome.is_secret_weak = given.is_none()
+            && !self.follows_master
+            && kept.is_some_and(|kept| token::is_generated_by_oned(kept.expose()));
         let (secret, source) = match (given, kept) {
             (Some(given), _) => (given.clone(), self.settings.origin("SERVERADMIN_SECRET")),
             (None, Some(kept)) => (
                 kept.clone(),
                 format!("the one in {}", self.paths.auth_dir().display()),
             ),
-            (None, None) => (
-                Secret::new(Alphanumeric.sample_string(&mut rand::rng(), SECRET_LENGTH)),
-                "a new one".to_owned(),
-            ),
+            (None, None) => (Secret::new(token::generate()), "a new one".to_owned()),
         };
         self.set_secret(&secret, &source, &user, files, oneadmin).await?;
         files::remove(&request)?;
@@ -167,12 +162,6 @@ impl Run<'_> {
         }
         Ok(files)
     }
-}
-
-/// oned's secrets are the SHA-256, or in old releases the SHA-1, of one random number of 31 bits. Ours have other letters too.
-fn has_form_of_oned(secret: &Secret) -> bool {
-    let text = secret.expose();
-    [40, 64].contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// The SHA-256 of a secret in hexadecimal digits.

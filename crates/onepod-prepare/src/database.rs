@@ -13,12 +13,14 @@ use onepod_backup::restore::decision::Content;
 use onepod_database::bootstrap::{self, Mark};
 use onepod_database::contents::{Charsets, Contents};
 use onepod_database::context_grants;
+use onepod_database::key_exposure;
 use onepod_database::lease::acquire::LeaseRequest;
 use onepod_database::lease::drift::SettingsDrift;
 use onepod_database::lease::renew::LeaseKeeper;
 use onepod_database::lease::volume::VolumeLock;
 use onepod_database::lease::{Guard, Holder};
 use onepod_database::mysql::{self};
+use onepod_database::rows::Rows;
 use onepod_database::schema::Schema;
 use onepod_database::sqlite;
 use onepod_database::state::DatabaseState;
@@ -356,6 +358,8 @@ pub async fn confirm_bootstrap(settings: &Settings, paths: &Paths) -> Result<(),
     let missing = bootstrap::missing(&inspect(settings, paths).await.map_err(shown)?);
     if missing.is_empty() {
         context_grants::prepare(settings, paths).await.map_err(shown)?;
+        let settled = key_exposure::settle(Rows::new(settings, paths)).await;
+        settled.map_err(|error| error.to_string())?;
         return set_mark(settings, paths, Mark::Complete).await.map_err(shown);
     }
     Err(format!(

@@ -21,6 +21,7 @@ pub struct ChecksView {
     pub progress: ProgressView,
     pub trends: TrendsView,
     pub files: FilesView,
+    pub accounts: AccountsView,
     /// Whether the password of the backups fails to open their repository.
     pub is_backup_password_wrong: bool,
     /// Whether it has the form of oned's generator, and comes from no setting.
@@ -72,6 +73,21 @@ pub struct TrendsView {
     pub is_api_slow: bool,
     pub drops_log_lines: bool,
     pub lacks_standby: bool,
+}
+
+/// The lists have the ids of users. A weak token has the form of oned's generator.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AccountsView {
+    pub weak_login_tokens: Vec<i32>,
+    /// Those that could not be replaced, usually because guests depend on them.
+    pub weak_token_passwords: Vec<i32>,
+    pub is_link_token_weak: bool,
+    /// Outside the group oneadmin.
+    pub tenants_with_server_driver: Vec<i32>,
+    /// Whether tenants could once read `one_key`, and no operator has settled that.
+    pub is_key_exposed: bool,
 }
 
 /// The images and the disks of guests that the database expects on this front-end.

@@ -206,8 +206,22 @@ Examples:
   onepod recover adopt 12 14
   kubectl opennebula recover")]
     Recover(recover::Args),
-    /// Give serveradmin a new secret
-    Rotate(rotate::Args),
+    /// Replace secrets that others may know or guess
+    #[command(after_help = "\
+`onepod status` names the secrets that need it. In a federation, run these commands on the master.
+
+Exit codes:
+   0  done
+   1  failed; the reason is on standard error
+  64  an argument is not valid
+
+Examples:
+  onepod rotate serveradmin
+  kubectl opennebula rotate tokens 4")]
+    Rotate {
+        #[command(subcommand)]
+        command: rotate::Command,
+    },
     /// Restore a backup while the front-end does not run (for maintenance)
     #[command(after_help = "\
 Restores the database and the files of the volume. Without --overwrite, the database must be empty. Files that are in the way
@@ -514,7 +528,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Backup { command } => block_on(backup::run(command, &paths)),
         Command::Quiesce(args) => block_on(quiesce::run(&args, &paths)),
         Command::Resume(args) => block_on(quiesce::resume(&args, &paths)),
-        Command::Rotate(args) => block_on(rotate::run(args, &paths)),
+        Command::Rotate { command } => block_on(rotate::run(command, &paths)),
         Command::Recover(args) => block_on(recover::run(&args, &paths)),
         Command::Restore(args) => block_on(restore::run(args, &paths)),
         Command::Drill(args) => block_on(drill::run(&args, &paths)),

@@ -14,6 +14,7 @@ use crate::view::{Status, with_line};
 use crate::zones::ZoneState;
 use crate::{DatabaseLock, Phase, Role, ServiceState, ServiceView};
 
+mod accounts;
 mod hosts;
 mod ownership;
 mod results;
@@ -130,6 +131,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
         "cannot work in the pod. The remedy is below.",
     ));
     found.extend(declared(status));
+    found.extend(accounts::problems(&report.checks.accounts));
     found.extend(report.failed_timers.iter().map(|name| failed_timer(status, name)));
     found.extend(status.node_warning().map(|text| Warning.finding(text)));
     found.extend(start::warnings(report, now));

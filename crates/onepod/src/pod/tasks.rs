@@ -7,6 +7,7 @@ use onepod_backup::create::Origin;
 use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, showback, uploads};
+use onepod_credentials::accounts;
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, encoded_twice, growth};
 use onepod_os::error::BoxError;
@@ -42,6 +43,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| Box::pin(cx.ownership.watch(&*cx)).await);
     tasks.background(watch_hosts);
     tasks.background(check_results);
+    tasks.background(check_accounts_at_start);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
     tasks.background(watch_encoding);
@@ -53,6 +55,7 @@ fn register(tasks: &mut Tasks) {
         cx.while_active(Box::pin(cx.backups().prune_and_check())).await
     });
     tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);
+    tasks.builtin("check-accounts", async |cx, _| check_accounts(&cx).await);
     tasks.builtin("check-datastores", |cx, _| check_datastores(cx));
     tasks.builtin("check-image-files", async |cx, _| {
         image_files::check(&cx.oned, &cx.paths, &cx.board).await
@@ -219,6 +222,25 @@ async fn back_up(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
         Trigger::Request => Origin::Manual,
     };
     cx.while_active(Box::pin(cx.backups().back_up(origin))).await
+}
+
+async fn check_accounts(cx: &Context) -> Result<(), BoxError> {
+    let settings = cx.credentials.current_settings();
+    let front_end = onepod_guests::FrontEnd::new(&settings, &cx.paths, &cx.tools);
+    let guests = match onepod_guests::is_recovery_open(front_end).await {
+        Ok(false) => accounts::Guests::Known,
+        Ok(true) | Err(_) => accounts::Guests::Uncertain,
+    };
+    Box::pin(accounts::check(guests, &settings, &cx.oned, &cx.paths, &cx.board)).await
+}
+
+/// The timer first runs after minutes. By then, oneadmin of a new cloud may have a guest that depends on oned's `TOKEN_PASSWORD`.
+async fn check_accounts_at_start(cx: Arc<Context>) {
+    if cx.is_ready().await
+        && let Err(error) = check_accounts(&cx).await
+    {
+        tracing::debug!("check-accounts: {error}");
+    }
 }
 
 async fn check_datastores(cx: Arc<Context>) -> Result<(), BoxError> {

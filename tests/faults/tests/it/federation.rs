@@ -19,6 +19,7 @@ mod ids;
 mod series;
 mod tenants;
 mod tls;
+mod tokens;
 mod zone;
 
 /// Runs a test in a bed that is prepared for several zones.

@@ -7,6 +7,7 @@ use support::opennebula::{self, FIREEDGE, text};
 use crate::prelude::*;
 use crate::protected_paths::create_datastore;
 
+mod accounts;
 mod backup_jobs;
 mod images;
 mod libvirt;
