@@ -1,8 +1,10 @@
 # frozen_string_literal: true
 
+require_relative 'administrators_imports'
 require_relative 'api'
 require_relative 'forms'
 require_relative 'protected_paths'
+require_relative 'restricted_dirs'
 
 # A request of oned to the datastore driver, with the forms of what a user can set in it.
 class OnepodImageRequest
@@ -60,10 +62,14 @@ class OnepodImageRequest
   # bytes of a disk.
   def shell_guard
     case @action
-    when 'STAT' then 'guard_size.sh'
-    when 'CP' then 'guard_disks.sh' unless may_refer_to_files?
+    when 'STAT', 'CP' then may_refer_to_files? ? 'guard_downloads.sh' : 'guard_disks.sh'
     when 'CLONE', 'SNAP_FLATTEN' then 'guard_disks.sh' unless CONTAINERS.include?(@root.text('IMAGE/FORMAT'))
     end
+  end
+
+  # Whether an administrator has chosen the URL, or the marketplace that names it.
+  def any_server?
+    from_marketplace? || (%w[STAT CP].include?(@action) && known_administrator?)
   end
 
   # The request for the vendor's script, which compares checksums in lower case.
@@ -106,11 +112,14 @@ class OnepodImageRequest
                            'Use another PATH.'
     end
     OnepodForm.check_all(@root, 'IMAGE/PATH' => form_of(path))
+    OnepodRestrictedDirs.check(path, @root.elements['DATASTORE']) if @action == 'CP'
   end
 
   # STAT names no owner, so the scheme of an addon is refused only when a tenant's image is copied.
   def form_of(path)
     return BACKUP_PATH if BACKUP_DRIVERS.include?(driver)
+    # oned keeps only the first word of such a folder, and does not escape it in libvirt's XML.
+    return OnepodForm::LOCATION if driver == 'virtiofs'
     return PATH if PATH.match?(path)
 
     is_trusted = @action == 'STAT' ? !COPYING_DRIVERS.include?(driver) : from_marketplace? || of_administrator?
@@ -125,15 +134,21 @@ class OnepodImageRequest
     !@root.elements['MARKETPLACE'].nil?
   end
 
-  # An exception would end the driver's thread without an answer to oned.
   def may_refer_to_files?
-    !from_marketplace? && !@root.elements[SELF_CONTAINED] && of_administrator?
+    !from_marketplace? && !@root.elements[SELF_CONTAINED] && known_administrator?
+  end
+
+  # An exception would end the driver's thread without an answer to oned.
+  def known_administrator?
+    defined?(@is_of_administrator) ? @is_of_administrator : @is_of_administrator = of_administrator?
   rescue StandardError => e
     warn "onepod checks the image as a tenant's, because it cannot look up the owner: #{e.message}"
-    false
+    @is_of_administrator = false
   end
 
   def of_administrator?
+    return OnepodAdministratorsImports.include?(@root.text('IMAGE/PATH').to_s) if @action == 'STAT'
+
     OnepodApi.persist { OnepodApi.of_administrator?(@root.elements['IMAGE']) }
   end
 end

@@ -43,7 +43,23 @@ class ImagesTest < PodTest
   end
 
   def test_a_script_that_writes_keeps_the_reserve
-    assert_equal '/usr/local/bin/onepod guard-image /datastores/1 /remotes/fs/cp 7', copy('<UID>0</UID>').first
+    assert_match %r{ /usr/local/bin/onepod guard-image /datastores/1 /remotes/fs/cp 7\z}, copy('<UID>0</UID>').first
+  end
+
+  def test_only_an_administrators_url_reaches_any_server
+    assert_equal([false, true], [2, 4].map { |id| copy("<UID>#{id}</UID>").first.include?('ANY_SERVER=yes') })
+    replace(OnepodAdministratorsImports, :FOLDER, File.dirname(write('imports/1', 'PATH="http://a/bc?d&e" NAME=f')))
+    { 'http://a/bc?d&amp;e' => true, 'http://a/b' => false }.each do |url, is_open|
+      command, = LocalCommand.run('/remotes/fs/stat 7', nil, request("<PATH>#{url}</PATH>"))
+      assert_equal [is_open, !is_open], [command.include?('ANY_SERVER=yes'), command.include?('guard_disks.sh')], url
+    end
+  end
+
+  def test_restricted_directories_hold_for_a_name_with_blanks
+    datastore = OnepodApi.parse("<D><TEMPLATE><RESTRICTED_DIRS>#{@pod}/b</RESTRICTED_DIRS></TEMPLATE></D>")
+    File.symlink(write('b/disk'), "#{@pod}/a link")
+    assert_includes verdict { OnepodRestrictedDirs.check("#{@pod}/a link", datastore) }, 'RESTRICTED_DIRS'
+    assert_equal('accepted', verdict { OnepodRestrictedDirs.check(write('a disk'), datastore) })
   end
 
   private

@@ -219,6 +219,8 @@ paths! {
     protected_paths = "run/onepod/protected-paths"
     /// The files that `onepod dump` has written, for the same reader.
     protected_dumps = "run/onepod/protected-dumps"
+    /// The entries of `ONEPOD_IMAGE_MIRRORS`, for `image/drivers/image_servers.rb`.
+    image_mirrors = "run/onepod/image-mirrors"
     /// The configuration of the SSH server.
     sshd_config = "run/onepod/sshd_config"
     /// The configuration that the SSH client reads after its user's own.

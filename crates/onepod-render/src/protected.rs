@@ -39,7 +39,7 @@ pub fn protect_dump(dump: &Path, paths: &Paths) -> Result<(), FileError> {
         .map_err(files::failed("write", &list))
 }
 
-/// Writes the list for images.
+/// Writes the lists for images: the places, and the servers from which tenants may download although they are not public.
 pub(super) fn write_list(settings: &Settings, paths: &Paths) -> Result<(), FileError> {
     // `onepod render` also works without a writable /run, where oned cannot start.
     let directory = paths.run_onepod();
@@ -53,7 +53,9 @@ pub(super) fn write_list(settings: &Settings, paths: &Paths) -> Result<(), FileE
     places.extend(ON_THE_VOLUME.map(|name| paths.data().join(name)));
     let list: Vec<u8> = places.iter().flat_map(|place| entry(place)).collect();
     files::directory(&directory, 0o755)?;
-    files::write(&paths.protected_paths(), &list, 0o600)
+    files::write(&paths.protected_paths(), &list, 0o600)?;
+    let mirrors: Vec<&str> = settings.image_mirrors().iter().map(String::as_str).collect();
+    files::write(&paths.image_mirrors(), mirrors.join("\n").as_bytes(), 0o600)
 }
 
 /// Adds the places to the `CONTEXT_RESTRICTED_DIRS` of this oned.conf. `onepod check --image` ensures that the packages' file has the key.

@@ -120,6 +120,7 @@ pub struct Settings {
     external_auth: Box<ExternalAuth>,
     extra_files: Vec<ExtraFile>,
     extra_cas: Option<String>,
+    image_mirrors: BTreeSet<String>,
     service_environment: ServiceEnvironment,
     rows: Vec<Row>,
     secret_files: Vec<(&'static str, PathBuf)>,
@@ -369,6 +370,11 @@ impl Settings {
     /// Certificates of the user's own authorities, in PEM format.
     pub fn extra_cas(&self) -> Option<&str> {
         self.extra_cas.as_deref()
+    }
+
+    /// The host names, addresses and networks from which tenants may download images, besides public addresses.
+    pub fn image_mirrors(&self) -> &BTreeSet<String> {
+        &self.image_mirrors
     }
 
     /// Variables that the user has set for services.

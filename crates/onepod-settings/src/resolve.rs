@@ -147,6 +147,7 @@ impl Resolver<'_> {
         let zone_role = self.zone_role(database.as_ref(), &overrides, restore.as_ref());
         let installation_name = self.value("OPENNEBULA_INSTALLATION_NAME", backup::installation_name);
         let extra_cas = self.extra_cas();
+        let image_mirrors = self.value("ONEPOD_IMAGE_MIRRORS", values::image_mirrors);
         let service_environment = service_environment::read(source).unwrap_or_else(|errors| {
             self.errors.extend(errors);
             ServiceEnvironment::default()
@@ -201,6 +202,7 @@ impl Resolver<'_> {
             external_auth: Box::new(external_auth),
             extra_files,
             extra_cas,
+            image_mirrors: image_mirrors.unwrap_or_default(),
             service_environment,
             secret_files: self.raw.files(),
             source: Arc::clone(source),

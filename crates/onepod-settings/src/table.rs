@@ -503,6 +503,13 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "ONEPOD_IMAGE_MIRRORS",
+        helm_values: &[],
+        default: "none",
+        description: "Host names and networks, separated by commas, from which tenants may download images although they have no public address.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "ONEPOD_CONFIG",
         helm_values: &["config", "auth"],
         default: "none",

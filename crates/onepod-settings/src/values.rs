@@ -1,7 +1,7 @@
 //! The rule of each setting: pure functions from its text to a typed value, or to what is wrong with it.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use jiff::SignedDuration;
@@ -147,6 +147,31 @@ pub(super) fn keep_dumps(text: &str) -> Result<usize, InvalidValue> {
             "Give a number from 1 to 1000.",
         ),
     }
+}
+
+pub(super) fn image_mirrors(text: &str) -> Result<BTreeSet<String>, InvalidValue> {
+    let mirrors = names(text);
+    match mirrors
+        .iter()
+        .find(|name| !is_host_name(name) && !is_network(name))
+    {
+        Some(name) => invalid(
+            format!("\"{name}\" is not a valid host name or network"),
+            "Leave out the scheme and the port, as in images.example.org,10.1.0.0/24.",
+        ),
+        None => Ok(mirrors),
+    }
+}
+
+/// An address, with or without the length of a prefix.
+fn is_network(text: &str) -> bool {
+    let (address, length) = text.split_once('/').unwrap_or((text, "0"));
+    let most = match address.parse() {
+        Ok(IpAddr::V4(_)) => Ipv4Addr::BITS,
+        Ok(IpAddr::V6(_)) => Ipv6Addr::BITS,
+        Err(_) => return false,
+    };
+    (0..=most).any(|bits| bits.to_string() == length)
 }
 
 /// Whether the release has them is known when its files are edited.
@@ -555,6 +580,26 @@ mod tests {
 
         assert_accepts(database_name, &["opennebula", "one_7", "1one"]);
         assert_refuses(database_name, &["open-nebula", "a b", "a;DROP", "123", "`x`"]);
+    }
+
+    #[test]
+    fn checks_mirrors() {
+        assert_accepts(
+            image_mirrors,
+            &["mirror.images.svc, 10.1.0.0/24,", "10.1.0.5,fd00::/8,::1"],
+        );
+        assert_refuses(
+            image_mirrors,
+            &[
+                "http://mirror",
+                "mirror:80",
+                "*.example.org",
+                "10.0.0.0/33",
+                "10.0.0.0/+8",
+                "10.1",
+                "a b",
+            ],
+        );
     }
 
     #[test]

@@ -52,10 +52,11 @@ fn reference(header: &[u8]) -> Option<&'static str> {
             } else {
                 0
             };
-            if field(8)? != [0; 8] {
-                Some(BACKING_FILE)
-            } else if features & DATA_FILE != 0 {
+            // The estimate of a size accepts a backing file, which `qemu-img info` does not open.
+            if features & DATA_FILE != 0 {
                 Some("an external data file")
+            } else if field(8)? != [0; 8] {
+                Some(BACKING_FILE)
             } else {
                 (features & !KNOWN_FEATURES != 0).then_some("an unknown feature of qcow2")
             }
@@ -98,7 +99,10 @@ mod tests {
             (&[(0, b"QFI\xfb\0\0\0\x01"), (8, b"\x01")], Some(BACKING_FILE)),
             (&[(0, b"QFI\xfb\0\0\0\x02"), (79, b"\xff")], None),
             (&[(0, b"QFI\xfb\0\0\0\x03"), (79, b"\x1b")], None),
-            (&[(0, b"QFI\xfb\0\0\0\x03"), (79, b"\x04")], Some("external data")),
+            (
+                &[(0, b"QFI\xfb\0\0\0\x03"), (8, b"\x01"), (79, b"\x04")],
+                Some("external data"),
+            ),
             (
                 &[(0, b"QFI\xfb\0\0\0\x03"), (72, b"\x01")],
                 Some("unknown feature"),

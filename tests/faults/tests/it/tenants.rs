@@ -9,6 +9,7 @@ use crate::protected_paths::create_datastore;
 
 mod accounts;
 mod backup_jobs;
+mod downloads;
 mod images;
 mod libvirt;
 mod log;

@@ -35,6 +35,7 @@ struct Cloud<'a> {
 
 impl<'a> Cloud<'a> {
     fn start(bed: &'a mut TestBed) -> Result<Self> {
+        bed.pod.set("ONEPOD_IMAGE_MIRRORS", "127.0.0.1");
         let front_end = start_with_host(bed)?;
         front_end.run(&["sh", "-c", include_str!("disks.sh")])?;
         until("the web server", DRIVER_TIMEOUT, || {

@@ -14,6 +14,7 @@ fn users_secrets_stay_out_of_the_log(bed: &mut TestBed) -> Result<()> {
         return Ok(());
     }
     bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "192.0.2.1");
+    bed.pod.set("ONEPOD_IMAGE_MIRRORS", "127.0.0.1");
     let mut front_end = start_with_host(bed)?;
     let tenant = Tenant::create(bed)?;
     let hook = "NAME = all TYPE = api CALL = one.vm.update COMMAND = /bin/echo ARGUMENTS = $API";
