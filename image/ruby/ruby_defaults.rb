@@ -4,6 +4,7 @@
 # program. Unlike a variable or a key of oned.conf, it is not lost when a user sets RUBYLIB or mounts that file.
 command_line = File.binread('/proc/self/cmdline')
 require '/usr/share/onepod/whole_output' if command_line.match?(%r{/(mads|onehem|remotes)/})
+require '/usr/share/onepod/guard_login_group' if command_line.match?(%r{/one(flow|form|ks)-server\.rb\0})
 case command_line
 when %r{/mads/one_datastore\.rb\0}
   require '/usr/share/onepod/datastore_filter'
@@ -14,6 +15,10 @@ when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_remote_commands'
   require '/usr/share/onepod/failed_login'
   require '/usr/share/onepod/redact_errors'
+when %r{/mads/one_auth_mad\.rb\0}
+  require '/usr/share/onepod/guard_server_logins'
+when %r{/auth/server_\w+/authenticate\0}
+  require '/usr/share/onepod/guard_server_tokens'
 when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
   require '/usr/share/onepod/review_backup_jobs'
