@@ -13,6 +13,8 @@ when %r{/mads/one_datastore\.rb\0}
 when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_transfers'
   require '/usr/share/onepod/guard_remote_commands'
+  require '/usr/share/onepod/guard_consoles'
+  require '/usr/share/onepod/guard_domain'
   require '/usr/share/onepod/failed_login'
   require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_auth_mad\.rb\0}

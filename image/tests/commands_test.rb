@@ -26,6 +26,11 @@ class RemotesCommand
   def self.run(command) = "'#{command}'".shellsplit
 end
 
+# Answers with what a host's shell prints.
+class SshStreamCommand
+  def run(command, input) = Open3.capture2('bash', stdin_data: "#{command}\n#{input}").first
+end
+
 # How drivers run scripts.
 class CommandsTest < PodTest
   def test_a_busy_driver_loses_no_output
@@ -57,6 +62,10 @@ class CommandsTest < PodTest
 
   def test_a_remote_command_stays_one_argument
     assert_equal ["script 'two words'"], RemotesCommand.run("script 'two words'")
+  end
+
+  def test_a_script_gets_its_whole_input
+    assert_equal "a\nEOT\nb\n", SshStreamCommand.new.run("cat << 'EOT' | cat", "a\nEOT\nb\nEOT\n")
   end
 
   private

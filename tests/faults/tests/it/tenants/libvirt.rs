@@ -2,10 +2,11 @@
 
 use support::hypervisors::{GUEST, Hosts};
 
-use super::{Tenant, create_datastore, wait_for};
+use super::{Tenant, create_datastore, expect_refusal, wait_for};
 use crate::prelude::*;
 
 const NETWORK: u8 = 20;
+const CONSOLES_NETWORK: u8 = 61;
 
 /// As the kubelet mounts a ConfigMap.
 const FILES: &str = "cd /var/tmp; echo of an image >script; mkdir -p map/..2027; cd map; ln -s ..2027 ..data
@@ -31,7 +32,7 @@ fn guests_get_their_files_and_their_consoles(bed: &mut TestBed) -> Result<()> {
     // All other transfer drivers have the script of `ssh`.
     for (tenant, driver) in tenants.iter().zip(["local", "ssh"]) {
         let system = create_datastore(bed, &format!("TYPE = SYSTEM_DS TM_MAD = {driver}"))?;
-        let template = format!("{GUEST} GRAPHICS = [TYPE = VNC] {context}");
+        let template = format!("{GUEST} GRAPHICS = [TYPE = VNC, LISTEN = 0.0.0.0] {context}");
         let id = bed
             .call("one.vm.allocate", &[Text(&template), Bool(true)])?
             .parse()?;
@@ -65,4 +66,48 @@ fn guests_get_their_files_and_their_consoles(bed: &mut TestBed) -> Result<()> {
         &token(1)?,
     ])?;
     expect(&shown, &["one-0 one-1 refused"])
+}
+
+#[fault]
+fn a_console_has_a_password_or_stays_on_its_host(bed: &mut TestBed) -> Result<()> {
+    const RUNNING: (&str, &str) = ("LCM_STATE", "3");
+    if !bed.has_real_packages_for("guests on libvirt") {
+        return Ok(());
+    }
+    bed.pod.set("ONEPOD_DISABLE", "guacd,oneflow,onegate");
+    let (hosts, _front_end) = Hosts::with_front_end(bed, CONSOLES_NETWORK)?;
+    let tenant = Tenant::create(bed)?;
+    let boot = |more: &str| {
+        let template =
+            format!("{GUEST} DISK = [IMAGE_ID = 0] GRAPHICS = [TYPE = VNC, LISTEN = 0.0.0.0{more}");
+        let id = tenant
+            .call("one.vm.allocate", &[Text(&template), Bool(true)])?
+            .parse()?;
+        bed.call("one.vm.deploy", &[Int(id), Int(0), Bool(false), Int(-1)])?;
+        wait_for(bed, "vm", id, RUNNING).map(|_| id)
+    };
+    for (more, expected) in [
+        ("] NOTE = \"a\nEOT\nb\"", ["listen='127.0.0.1'", "127.0.0.1:59"]),
+        (", PASSWD = secret]", ["passwd='secret'", "0.0.0.0:59"]),
+    ] {
+        let id = boot(more)?;
+        let console = format!(
+            "virsh -c qemu:///system dumpxml --security-info one-{id} | grep '<graphics'
+             ss -Hltn sport = $(virsh -c qemu:///system dumpxml one-{id} | grep -o '59[0-9][0-9]. autoport' | cut -c-4)"
+        );
+        let expect_console =
+            |step: &'static str| expect(&hosts.first.run(&console)?, &expected).context(step);
+        expect_console("boot")?;
+        tenant.call("one.vm.snapshotcreate", &[Int(id), Text("a")])?;
+        wait_for(bed, "vm", id, RUNNING)?;
+        for (action, state) in [("suspend", ("STATE", "5")), ("resume", RUNNING)] {
+            tenant.call("one.vm.action", &[Text(action), Int(id)])?;
+            wait_for(bed, "vm", id, state)?;
+        }
+        expect_console("resume")?;
+        tenant.call("one.vm.snapshotrevert", &[Int(id), Int(0)])?;
+        wait_for(bed, "vm", id, RUNNING)?;
+        expect_console("snapshot")?;
+    }
+    expect_refusal(boot(", KEYMAP = \"it's\"]"), "GRAPHICS/KEYMAP must be")
 }
