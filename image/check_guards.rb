@@ -1,18 +1,18 @@
 # frozen_string_literal: true
 
 require 'fileutils'
-require 'open3'
 require 'tmpdir'
+require_relative 'check_answers'
 require_relative 'check_sources'
 
 # Fails the image's build unless the installed drivers and FireEdge refuse a malformed value for each guard. They run
 # without oned, in a temporary ONE_LOCATION.
 module OnepodCheckGuards
+  extend OnepodCheckAnswers
+
   LINKS = { 'lib' => '/usr/lib/one', 'share' => '/usr/share/one', 'etc' => '/usr/share/onepod/etc',
             'var/remotes' => '/usr/share/onepod/data/remotes' }.freeze
   PROTECTED_PATHS = '/run/onepod/protected-paths'
-  # Long enough for a build under emulation.
-  TIMEOUT_SECONDS = 300
 
   RESTORE = <<~RUBY
     %w[tm_action datastore].each { |name| require File.expand_path("../../lib/\#{name}", ARGV[0]) }
@@ -41,8 +41,8 @@ module OnepodCheckGuards
       Dir.mktmpdir do |location|
         prepare(location)
         check_images
-        check_size
         check_machines
+        check_logins
         check_libraries
         expect('guards.cjs', 'all guards are attached', 'node', "#{__dir__}/check-guards.cjs")
       end
@@ -68,12 +68,29 @@ module OnepodCheckGuards
       { 'fs' => '', 'ceph' => 'localhost' }.each do |driver, bridge|
         ask('guard_disks.sh', 'has a backing file', 'one_datastore', copy("<PATH>#{overlay}</PATH>", driver, bridge))
       end
+      check_downloads
     end
 
     # The guard recognizes the request for a server's headers by curl's options.
-    def check_size
+    def check_downloads
       script = File.binread("#{@location}/var/remotes/datastore/libfs.sh")
-      judge('guard_size.sh', '`curl -LIk ', script[/HEADERS=.*/].to_s)
+      judge('guard_downloads.sh', '`curl -LIk ', script[/HEADERS=.*/].to_s)
+      request = copy('<PATH>http://127.0.0.1:9/disk</PATH>', 'fs', '')
+      [request, request.sub('CP', 'STAT')].each do |line|
+        ask('guard_downloads.sh', 'ONEPOD_IMAGE_MIRRORS', 'one_datastore', line)
+      end
+    end
+
+    def check_boots
+      request = "<DATA><VM><TEMPLATE><GRAPHICS><KEYMAP>it's</KEYMAP></GRAPHICS></TEMPLATE></VM></DATA>"
+      ask('guard_domain.rb', 'KEYMAP must be', 'one_vmm_exec', "DEPLOY 1 #{[request].pack('m0')}", 'kvm')
+    end
+
+    def check_logins
+      { 'guard_server_logins.rb' => [2, 'only for members'], 'guard_server_tokens.rb' => [1, 'token is not valid'] }
+        .each do |guard, (user_id, words)|
+          ask(guard, words, 'one_auth_mad', "AUTHENTICATE 1 #{user_id} server_cipher portal #{'0' * 64} QUFBQQ==")
+        end
     end
 
     def check_libraries
@@ -87,6 +104,7 @@ module OnepodCheckGuards
       expect('guard_restore.rb', 'OnepodGuardRestore', 'ruby', '-e', RESTORE, "#{LINKS['var/remotes']}/tm/ssh/restore")
       expect('guard_remote_commands.rb', "script 'two words'", 'ruby', '-e', QUOTING, program('one_vmm_exec'))
       expect('redact_errors.rb', '=(omitted)', 'ruby', '-e', REDACTION, program('one_vmm_exec'))
+      check_boots
       return if File.read("#{__dir__}/release").start_with?('7.0.')
 
       request = '<DATA><VM><TEMPLATE><QEMU_GA_EXEC><STDIN>?</STDIN></QEMU_GA_EXEC></TEMPLATE></VM></DATA>'
@@ -98,28 +116,6 @@ module OnepodCheckGuards
                 "<BASE_PATH>#{@location}/1</BASE_PATH><TEMPLATE><BRIDGE_LIST>#{bridge}</BRIDGE_LIST></TEMPLATE>" \
                 '</DATASTORE></DS_DRIVER_ACTION_DATA>'
       "CP 1 #{[request].pack('m0')}"
-    end
-
-    def program(driver)
-      "/usr/lib/one/mads/#{driver}.rb"
-    end
-
-    def ask(guard, words, driver, request, *arguments)
-      IO.popen(['timeout', TIMEOUT_SECONDS.to_s, 'ruby', program(driver), *arguments], 'r+') do |pipe|
-        pipe.puts('INIT')
-        pipe.puts(request) if pipe.gets
-        judge(guard, words, pipe.each_line.find { |line| line.start_with?(request[/\S+/]) }.to_s)
-      end
-    end
-
-    def expect(guard, words, *command)
-      judge(guard, words, Open3.capture2e('timeout', TIMEOUT_SECONDS.to_s, *command).first)
-    end
-
-    def judge(guard, words, answer)
-      return if answer.include?(words)
-
-      abort "#{guard} does not attach to this release of OpenNebula, and must be adapted. The answer was: #{answer}"
     end
   end
 end
