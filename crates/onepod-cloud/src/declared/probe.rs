@@ -8,13 +8,15 @@ use std::ffi::OsString;
 use std::io::{self, Seek as _, Write as _};
 use std::process::Command;
 
+use onepod_os::paths::Paths;
+
 use super::DeclaredError;
 
 /// curl's exit code for a server that ignores the range, and announces the whole file.
 const TOO_LARGE: i32 = 63;
 
-/// As the vendor's downloader, it follows redirects and accepts any certificate.
-const OPTIONS: &str = "--disable --fail --silent --show-error --insecure --location --globoff --max-time 15 --range 0-65535 \
+/// As the vendor's downloader, it follows redirects.
+const OPTIONS: &str = "--disable --fail --silent --show-error --location --globoff --max-time 15 --range 0-65535 \
                        --max-filesize 65536 --output /dev/null --write-out %{size_download} --config -";
 
 /// The variables that the user has given to oned, such as a proxy, by their names in the container and for oned.
@@ -32,7 +34,7 @@ pub(super) fn variables_of_oned() -> impl Iterator<Item = (OsString, String, OsS
 pub(super) async fn url(url: String) -> Result<(), DeclaredError> {
     let result = tokio::task::spawn_blocking(move || curl(&url)).await;
     result.map_err(io::Error::from).flatten().map_err(|error| {
-        DeclaredError::Other(format!("cannot read PATH: {error}. Check the URL, and that the front-end may reach it (networkPolicy.web, proxy)"))
+        DeclaredError::Other(format!("cannot read PATH: {error}. Check the URL, and that the front-end may reach it (networkPolicy.web, proxy, extraCAs)"))
     })
 }
 
@@ -46,8 +48,12 @@ fn curl(url: &str) -> io::Result<()> {
     writeln!(config, "url = {url:?}")?;
     config.rewind()?;
     let variables = variables_of_oned().map(|(_, name, value)| (name, value));
+    // A command that `kubectl exec` has started lacks the variable of the services.
+    let authorities = Some(Paths::new("/").trusted_certificates())
+        .filter(|file| file.exists() && env::var_os("CURL_CA_BUNDLE").is_none());
     let output = Command::new("curl")
         .args(OPTIONS.split(' '))
+        .envs(authorities.map(|file| ("CURL_CA_BUNDLE", file)))
         .envs(variables)
         .stdin(config)
         .output()?;
