@@ -2,7 +2,7 @@
 // that command as the user and in the background. It calls the route's handler twice: to learn the command, and with its result.
 const childProcess = require("node:child_process");
 const { join } = require("node:path");
-const { loginOf } = require("./permissions.cjs");
+const { loginOf } = require("./oned.cjs");
 
 // Takes the place of spawnSync while a handler runs.
 let substitute;

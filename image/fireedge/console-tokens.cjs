@@ -1,48 +1,85 @@
-// A part of guards.cjs. The token of a console names its host and port. FireEdge encrypts it without a signature, and reads it as 7-bit
-// text. This file signs the token, in a field that other front-ends ignore, and keeps a tenant's text inside its own value.
-const { createDecipheriv, createHash, createHmac, timingSafeEqual } = require("node:crypto");
-const fs = require("node:fs");
+// A part of guards.cjs. It replaces FireEdge's token of a console by one that is encrypted and signed, that expires, and that names
+// its user and its machine. Each time that such a token opens a console, oned must confirm that the console is still the user's.
+const { createDecipheriv } = require("node:crypto");
+const { readFileSync } = require("node:fs");
+const answers = require("./answers.cjs");
+const { decrypt, deriveKey, encrypt } = require("./encryption.cjs");
+const oned = require("./oned.cjs");
 
-const TOKEN_PREFIX = btoa('{"iv":');
+const SERVER = "opennebula-guacamole/lib/Server.js";
+const CONNECTION = "opennebula-guacamole/lib/ClientConnection.js";
 
-const parse = (token) => JSON.parse(Buffer.from(token, "base64"));
-const key = () => globalThis.paths.FIREEDGE_KEY;
-const signatureOf = (iv, value) => createHmac("sha256", key()).update(JSON.stringify(["onepod console", iv, value])).digest();
+// Sunstone's button Reconnect presents the page's token again. An open console outlasts its token.
+const LIFETIME_MILLISECONDS = 60 * 60 * 1000;
+
+const PREFIX_OF_FIREEDGE = btoa('{"iv":');
+const STATE_ACTIVE = "3";
+
+// The settings of the sockets whose tokens are verified.
+const admitted = new WeakMap();
+
+// A zone's Sunstone makes tokens for the guests of other zones. All zones have serveradmin's secret, and each has its own FIREEDGE_KEY.
+function sharedKey() {
+  return deriveKey(readFileSync(globalThis.paths.SUNSTONE_AUTH_PATH, "utf8").trim(), "onepod console");
+}
+
+function readTokenOfFireEdge(token) {
+  const { iv, value } = JSON.parse(Buffer.from(token, "base64"));
+  const decipher = createDecipheriv("aes-256-cbc", globalThis.paths.FIREEDGE_KEY, Buffer.from(iv, "base64"));
+  return JSON.parse(Buffer.concat([decipher.update(value, "base64"), decipher.final()]));
+}
 
 // A handler of the route that gives out tokens. That route can also answer with a file for a desktop client.
-function signAnswer(_request, response, next) {
-  const { json } = response;
-  response.json = (body) => {
-    if (response.statusCode !== 200 || !body?.data?.startsWith?.(TOKEN_PREFIX)) return json.call(response, body);
-    const token = parse(body.data);
-    return json.call(response, { ...body, data: btoa(JSON.stringify({ ...token, signature: signatureOf(token.iv, token.value).toString("hex") })) });
-  };
-  next();
+const replaceToken = answers.changes((data, request) => {
+  if (!data.startsWith?.(PREFIX_OF_FIREEDGE)) return data;
+  const { user, password } = oned.loginOf(request);
+  const { connection } = readTokenOfFireEdge(data);
+  const claims = { connection, vm: request.params.id, login: { user, password }, expires: Date.now() + LIFETIME_MILLISECONDS };
+  return encrypt(JSON.stringify(claims), sharedKey());
+});
+
+function readClaims(token) {
+  try {
+    return JSON.parse(decrypt(token, sharedKey()));
+  } catch (cause) {
+    throw new Error("the token has no valid signature: reload its page, or use the Sunstone of the guest's zone", { cause });
+  }
 }
 
-// The Sunstone of another zone makes tokens for this zone's guests, and may run from the plain packages.
-function isFederated() {
-  return /^[^#\n]*\bMODE\s*=\s*"?(MASTER|SLAVE)\b/im.test(fs.readFileSync("/etc/one/oned.conf", "utf8"));
+// oned reserves a port only for a deployed machine, and gives it to another one later.
+function hasVncServer(vm, { hostname, port }) {
+  const lastHost = [vm.HISTORY_RECORDS?.HISTORY].flat().at(-1)?.HOSTNAME;
+  return vm.STATE === STATE_ACTIVE && hostname === lastHost && /^\d+$/.test(port) && port === vm.TEMPLATE?.GRAPHICS?.PORT;
 }
 
-// FireEdge derives the same vector for all tokens (7.0 to 7.4, `encryptConnection`).
-function fixedVector() {
-  return createHash("sha256").update(Buffer.from(key(), "hex")).digest().subarray(0, 16);
-}
-
-function open(token) {
-  const { iv, value, signature } = parse(token);
-  const isTrusted = signature ? timingSafeEqual(Buffer.from(signature, "hex"), signatureOf(iv, value)) : isFederated();
-  if (!isTrusted) throw new Error("the token has no valid signature: open the console again");
-  const decipher = createDecipheriv("aes-256-cbc", key(), signature ? Buffer.from(iv, "base64") : fixedVector());
-  const bytes = Buffer.concat([decipher.update(value, "base64"), decipher.final()]);
-  // The library tells guacd the right length only for 7-bit values.
-  const narrow = (_name, item) => (typeof item === "string" ? Buffer.from(item).toString("ascii") : item);
-  return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes), narrow);
+// Resolves with the settings for the library. It asks this zone, because a host's name can mean another host in another zone.
+async function verify(token) {
+  const { connection, vm, login, expires } = readClaims(token);
+  if (Date.now() > expires) throw new Error(`the token for the machine ${vm} has expired: reload its page`);
+  const { VM } = oned.parse(await oned.info(login, "vm", vm));
+  if (connection.type === "vnc" && !hasVncServer(VM, connection.settings)) {
+    throw new Error(`the machine ${vm} does not run with this VNC port in this zone: start it with GRAPHICS, and reload its page`);
+  }
+  return { connection };
 }
 
 function attach(requireOfFireEdge) {
-  requireOfFireEdge("opennebula-guacamole/lib/Crypt.js").prototype.decrypt = open;
+  const { prototype } = requireOfFireEdge(SERVER);
+  const { newConnection } = prototype;
+  prototype.newConnection = async function (socket) {
+    // The library listens for errors only later, and an error without a listener would be thrown.
+    socket.on("error", () => socket.terminate());
+    try {
+      admitted.set(socket, await verify(new URL(socket.upgradeReq.url, "ws://localhost").searchParams.get("token")));
+      if (socket.readyState === socket.OPEN) newConnection.call(this, socket);
+    } catch (error) {
+      console.error(`cannot open a console: ${error.message}`);
+      socket.close();
+    }
+  };
+  requireOfFireEdge(CONNECTION).prototype.decryptToken = function () {
+    return admitted.get(this.webSocket);
+  };
 }
 
-module.exports = { attach, signAnswer };
+module.exports = { attach, replaceToken, SERVER };

@@ -1,4 +1,5 @@
-// A part of guards.cjs. The settings of a console come from the attributes of a virtual machine, which its owner can set.
+// A part of guards.cjs. The settings of a console come from the attributes of a virtual machine, which its owner can set, and
+// from the browser. This file lets guacd get only the settings that FireEdge means.
 const CONNECTION = "opennebula-guacamole/lib/ClientConnection.js";
 
 // The local ports of tunnels lie between those of the pod's services and Linux's ephemeral ports.
@@ -22,11 +23,22 @@ function reserveRange(connection) {
   throw new Error(`${RANGES} consoles are open`);
 }
 
+// The library tells guacd the right length only for 7-bit text.
+function narrow(value) {
+  const isText = value && ["string", "object"].includes(typeof value);
+  return isText ? Buffer.from(String(value)).toString("ascii") : value;
+}
+
 function attach(requireOfFireEdge) {
   const { prototype } = requireOfFireEdge(CONNECTION);
-  const { mergeConnectionOptions } = prototype;
+  const { mergeConnectionOptions, processReceivedMessage } = prototype;
+  // The handshake with guacd is FireEdge's alone. Sunstone sends only signs of life before its end.
+  prototype.processReceivedMessage = function (message) {
+    if (this.guacdClient.handshakeReplySent) processReceivedMessage.call(this, message);
+  };
   prototype.mergeConnectionOptions = function () {
-    const settings = mergeConnectionOptions.call(this);
+    const given = Object.entries(mergeConnectionOptions.call(this));
+    const settings = Object.fromEntries(given.map(([name, value]) => [name, narrow(value)]));
     // With `rangeports`, FireEdge runs ssh for a tunnel. Only a VNC console is on a hypervisor, whose name an administrator has chosen.
     const isOnHypervisor = this.connectionType === "vnc" && /^\d{1,5}$/.test(settings.port) && /^\w[\w.:@-]*$/.test(settings.hostname);
     if (!isOnHypervisor) delete settings.rangeports;

@@ -1,8 +1,11 @@
-// A part of guards.cjs. It has the routes of FireEdge 7.0 to 7.4 that make a file's path or a command's arguments from a request.
+// A part of guards.cjs. It has the routes of FireEdge 7.0 to 7.4 that make a file's path or a command's arguments from a request,
+// that act with FireEdge's own rights, or that pass foreign HTML on.
 // Each guard is a handler of the route itself, after FireEdge's check of the session, so it sees the parameters as the route does.
+const answers = require("./answers.cjs");
 const commands = require("./commands.cjs");
 const consoleTokens = require("./console-tokens.cjs");
 const permissions = require("./permissions.cjs");
+const scripts = require("./guard-scripts.cjs");
 
 const ID = { pattern: /^\d{1,10}$/, description: "a number" };
 const NAME = { pattern: /^(?!-)[^"'\\`$&|;<>\p{Cc}]+$/u, description: "a name without quotes and any of \\$&|;<>, that does not begin with -" };
@@ -13,14 +16,18 @@ const FILE = { pattern: /^(?!(.*\/)?\.{0,2}(\/|$))\P{Cc}+$/su, description: "a n
 
 const ROUTES = {
   "get /files": [forms("query", { app: APP })],
-  "get /files/show": [forms("query", { app: APP, file: FILE })],
+  "get /files/show": [forms("query", { app: APP, file: FILE }), permissions.requireCurrentSession, scripts.sandboxFile],
   "post /files": [forms("query", { app: APP })],
   "put /files": [forms("query", { name: FILE })],
   "delete /files": [forms("query", { file: FILE })],
+  "get /cluster/admininfo/:id": [answers.onlyNameOfCluster],
+  "get /hostpool/admininfo": [answers.onlyDevicesOfHosts],
+  "post /host/flush/:id": [permissions.requireAdministratorForFlush],
+  "get /zendesk/comments/:id": [answers.commentsAsText],
   "get /system/profiles": [forms("query", { id: BASENAME })],
   "get /system/vmmconfig": [forms("query", { hypervisor: BASENAME })],
   "get /vm/:id/logs": [forms("params", { id: ID }), permissions.requireLocalVm],
-  "get /vm/:id/guacamole/:type": [forms("params", { id: ID }), permissions.requireVmOfConsole, consoleTokens.signAnswer],
+  "get /vm/:id/guacamole/:type": [forms("params", { id: ID }), permissions.requireVmOfConsole, consoleTokens.replaceToken],
   "post /vm/save/:id": [forms("params", { id: ID }), forms("body", { name: NAME })],
   "post /marketapp/vmimport/:id": [forms("params", { id: ID }), forms("body", { marketId: NAME, vmname: NAME })],
   "post /marketapp/export/:id": [
@@ -49,7 +56,6 @@ function forms(source, expected) {
 
 function attach(requireOfFireEdge) {
   commands.attach();
-  permissions.attach(requireOfFireEdge);
   const { prototype } = requireOfFireEdge("express").Route;
   for (const method of ["get", "post", "put", "delete"]) {
     const register = prototype[method];

@@ -1,44 +1,40 @@
 // A part of guard-routes.cjs. Its handlers let oned decide for the routes in which FireEdge acts with its own rights.
-const LOCAL_ZONE = "http://localhost:2633/RPC2";
+const oned = require("./oned.cjs");
 
-let jwt;
-let xmlrpc;
+const OWN_USER = -1;
+const GROUP_ONEADMIN = "0";
 
-// FireEdge has verified the session. Since 7.2 it keeps the result, and 7.0 has it only in the request's token.
-function loginOf(request) {
-  if (request.auth) return request.auth;
-  const { aud, jti } = jwt.decode(request.headers.authorization.replace(/^Bearer /i, ""), globalThis.paths.FIREEDGE_KEY);
-  return { user: aud, password: jti };
-}
-
-function requireVm(endpoint, request, response, next) {
-  const { user, password } = loginOf(request);
-  const client = endpoint.startsWith("https:") ? xmlrpc.createSecureClient(endpoint) : xmlrpc.createClient(endpoint);
-  client.options.headers.Connection = "close";
-  client.methodCall("one.vm.info", [`${user}:${password}`, Number(request.params.id)], (error, answer) => {
-    if (answer?.[0] === true) return next();
-    // This is FireEdge's status for oned's refusals. Sunstone ends the session after a 401.
-    response.status(404).json({ id: 404, message: "Not Found", data: error?.message ?? answer[1] });
-  });
+// Makes a handler that refuses a request if `check` fails.
+function requires(check) {
+  return (request, response, next) =>
+    check(request).then(
+      () => next(),
+      // This is FireEdge's status for oned's refusals. Sunstone ends the session after a 401.
+      (error) => response.status(404).json({ id: 404, message: "Not Found", data: error.message }),
+    );
 }
 
 // FireEdge reads the logs of this zone, whichever zone the request names.
-function requireLocalVm(request, response, next) {
-  requireVm(LOCAL_ZONE, request, response, next);
-}
+const requireLocalVm = requires(async (request) => oned.info(oned.loginOf(request), "vm", request.params.id));
 
-// Since 7.2, FireEdge itself asks for the machine as the user.
-function requireVmOfConsole(request, response, next) {
-  if (request.auth) return next();
-  const zone = globalThis.zones?.find(({ id }) => String(id) === String(request.query.zone));
+const requireVmOfConsole = requires(async (request) => {
+  // Since 7.2, FireEdge itself asks for the machine as the user.
+  if (request.auth) return;
+  const endpoint = oned.endpointOf(request.query.zone);
   // FireEdge must use the zone that was asked, and not its own choice for an unknown one.
-  if (!zone) delete request.query.zone;
-  requireVm(zone?.rpc ?? LOCAL_ZONE, request, response, next);
-}
+  if (!endpoint) delete request.query.zone;
+  await oned.info(oned.loginOf(request), "vm", request.params.id, endpoint);
+});
 
-function attach(requireOfFireEdge) {
-  xmlrpc = requireOfFireEdge("xmlrpc");
-  jwt = requireOfFireEdge("jwt-simple");
-}
+// Before 7.4.1, the route that shows a file takes the session from its query, and checks only the signature.
+const requireCurrentSession = requires(async ({ auth, query }) => {
+  if (!auth) await oned.info(oned.loginOfSession(String(query.token)), "user", OWN_USER);
+});
 
-module.exports = { attach, loginOf, requireLocalVm, requireVmOfConsole };
+const requireAdministratorForFlush = requires(async (request) => {
+  const { USER } = oned.parse(await oned.info(oned.loginOf(request), "user", OWN_USER));
+  if ([USER.GROUPS.ID].flat().includes(GROUP_ONEADMIN)) return;
+  throw new Error("only members of the group oneadmin can flush a host in Sunstone: `onehost flush` acts with your own rights");
+});
+
+module.exports = { requireAdministratorForFlush, requireCurrentSession, requireLocalVm, requireVmOfConsole };

@@ -14,6 +14,7 @@ use support::wait::{pause, until, until_every};
 use self::zone::{TIMEOUT, Zone};
 use crate::{backup_steps, fault, fault_within};
 
+mod consoles;
 mod grpc;
 mod ids;
 mod series;

@@ -9,14 +9,17 @@ use crate::protected_paths::create_datastore;
 
 mod accounts;
 mod backup_jobs;
+pub(crate) mod consoles;
 mod downloads;
 mod images;
 mod libvirt;
 mod log;
 mod logins;
 mod machines;
+mod privileges;
 mod routes;
 mod saving;
+mod scripts;
 mod services;
 mod uploads;
 mod views;

@@ -39,7 +39,7 @@ async function open(token) {
 
 createServer(guacd).listen(4822, "127.0.0.1", async () => {
   const tokens = process.argv.slice(1).map((answer) => JSON.parse(answer).data);
-  const unsigned = btoa(JSON.stringify({ ...JSON.parse(atob(tokens[0])), signature: undefined }));
-  console.log(...(await Promise.all([...tokens, unsigned].map(open))));
+  const shortened = tokens[0].slice(0, -4);
+  console.log(...(await Promise.all([...tokens, shortened].map(open))));
   process.exit();
 });
