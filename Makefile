@@ -10,7 +10,7 @@ help:
 	@echo "make check           formatting, lints, unit tests and charts"
 	@echo "make test            unit, integration and chart tests, then the lints except Clippy; installs its tools, and needs no root and no cluster"
 	@echo "make test-system     stress tests, faults, image contract, Docker and the scenarios on a cluster; needs root"
-	@echo "make test-all        both, and Clippy, public Rust items, all release lines, reproducibility, a rehearsed release and series of failovers"
+	@echo "make test-all        both, and Clippy, all release lines, reproducibility, a rehearsed release and series of failovers"
 	@echo "make test-real       the faults and scenarios that need real OpenNebula, from ONE_REPOSITORY or the vendor, or with PART=NAME some of them; needs root"
 	@echo "make bench           measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
 

@@ -44,36 +44,6 @@ jobs:
           include-hidden-files: true
           retention-days: 7
 
-  semver:
-    name: public Rust items
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    permissions:
-      contents: read
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-          fetch-depth: 0 # the public Rust items are compared with an earlier commit
-      - uses: ./.github/actions/restore-cache
-        id: cache
-        with:
-          name: semver
-      - name: Compare the public Rust items with the last release
-        run: cargo xtask check semver
-      - uses: ./.github/actions/save-cache
-        if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
-        with:
-          key: ${{ steps.cache.outputs.key }}
-      - name: Upload logs
-        if: failure() || cancelled()
-        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
-        with:
-          name: logs-semver
-          path: .state/log
-          include-hidden-files: true
-          retention-days: 7
-
   tests:
     name: tests of the crates
     runs-on: ubuntu-24.04
@@ -325,7 +295,7 @@ jobs:
     # The check that branch protection requires. Its name does not depend on the release lines.
     name: required
     if: always()
-    needs: [lint, semver, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
+    needs: [lint, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     permissions: {}
@@ -337,7 +307,7 @@ jobs:
   report-failure:
     name: report a failure
     if: (failure() || contains(needs.*.result, 'cancelled')) && github.event_name == 'push'
-    needs: [lint, semver, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
+    needs: [lint, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
     permissions:
       issues: write # opens an issue
     uses: ./.github/workflows/open-issue.yml

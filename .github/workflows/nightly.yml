@@ -31,7 +31,6 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-          fetch-depth: 0 # the public Rust items are compared with an earlier commit
       - uses: ./.github/actions/restore-cache
         id: cache
         with:

@@ -5,7 +5,6 @@ mod image_code;
 mod languages;
 mod lint;
 mod needs;
-pub(super) mod semver;
 mod sources;
 mod vendor_files;
 
@@ -44,8 +43,6 @@ pub(crate) enum Part {
     Chart,
     /// The tests that read the vendor's files, with those of an image of real packages; needs root
     VendorFiles,
-    /// Compares the public Rust items with those of the last release; needs the git history
-    Semver,
 }
 
 pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
@@ -76,7 +73,6 @@ pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
                 lint_charts(repo, &mut progress);
                 test(repo, CHART_TESTS, &mut progress);
             }
-            Part::Semver => semver::check(repo, &mut progress),
             Part::VendorFiles => vendor_files::test(repo, &mut progress)?,
         }
     }

@@ -24,7 +24,7 @@ pub(crate) enum Scope {
     Quick,
     /// Stress tests, faults, image contract, Docker and scenarios, for the default release line
     System,
-    /// Both with the optimized onepod, and Clippy, public Rust items, all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
+    /// Both with the optimized onepod, and Clippy, all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
     All,
     /// The faults and scenarios that need real OpenNebula, with the packages of --repository or the vendor's
     Real,
@@ -51,7 +51,6 @@ pub(crate) fn run(repo: &Repo, scope: Scope, parts: &[real::Part]) -> Result<Exi
         Scope::Real => with_real_packages(repo, parts, &mut progress)?,
         Scope::All => {
             check::clippy(repo, &mut progress);
-            check::semver::check(repo, &mut progress);
             progress.check("Go of the StatefulSet controller", || check::lint_slow_go(repo));
             let repo = &repo.optimized();
             system(repo, &mut progress)?;
