@@ -1,5 +1,5 @@
 # From a checkout, first build and push the image with `make push`, and set the values below `image` that it prints (docs/install.md).
-# Until this project has published a release, the default image is another project's, and does not work with this chart.
+# Only a released chart has a default image.
 #
 # All other values are optional. A Job generates passwords and keys in the cluster, unless you name a Secret that contains them.
 #

@@ -38,6 +38,17 @@ Doubt: nameOverride is {{ quote .Values.nameOverride }}: the database's pods hav
 {{- end }}
 {{- end -}}
 
+{{/*
+Only a released chart knows which image of the default name is this project's. Any other would also run in the hooks, which may read Secrets.
+*/}}
+{{- define "opennebula.checks.ownImage" -}}
+{{- $image := .Values.image }}
+{{- $isNamed := or (index .Chart.Annotations "opennebula-kubernetes/image") $image.digest (eq $image.pullPolicy "Never") }}
+{{- if and (hasSuffix "pablodelarco/opennebula" $image.repository) (not $isNamed) }}
+This chart is not a release and has no image of its own: {{ include "opennebula.image" . }} may be the image of another project. Run `make push REGISTRY=registry.example.org/me` in the checkout, and set the values below `image` that it prints. If you have loaded your build onto the nodes under this name, set image.pullPolicy=Never.
+{{- end }}
+{{- end -}}
+
 {{/* containerd would refuse an invalid image name only after the pod has been created (InvalidImageName). */}}
 {{- define "opennebula.checks.images" -}}
 {{- $image := .Values.image }}

@@ -12,6 +12,7 @@ A value with which a release has run must not block its upgrade, so a line can b
 {{- $checks := list
       "opennebula.checks.renamed"
       "opennebula.checks.names"
+      "opennebula.checks.ownImage"
       "opennebula.checks.images"
       "opennebula.checks.grpc"
 

@@ -10,4 +10,5 @@ pub mod helm;
 pub mod object;
 pub mod promql;
 pub mod promtool;
+pub mod released;
 pub mod restricted;

@@ -55,6 +55,7 @@ impl Manifests {
         let release = format!("{kubernetes}.0");
         let mut template = cmd(HELM.path(repo))
             .args(["template", "opennebula", CHART, "--kube-version", &release])
+            .arg("--set=image.repository=example/opennebula")
             .dir(&repo.root);
         if let Some(values) = values {
             template = template.arg("--values").arg(values);

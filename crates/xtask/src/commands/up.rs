@@ -67,6 +67,7 @@ fn install(repo: &Repo, cluster: &Access) -> Result<()> {
         .arg(repo.root.join(VALUES))
         .args(["--set", "ingress.enabled=true", "--set", &ingress])
         .args(["--set-string", &format!("image.tag={}", cluster.tag)])
+        .args(["--set", "image.pullPolicy=Never"])
         .args(["--set-string", &packages::value(&cluster.origin)])
         // The image was built for this machine, whatever the published one has.
         .args(["--set", r"nodeSelector.kubernetes\.io/arch=null"])

@@ -93,6 +93,7 @@ impl Release<'_> {
         let mut helm = self.helm("upgrade");
         helm.arg(&self.chart)
             .args(["--install", "--create-namespace", "--values=examples/demo.yaml"])
+            .arg("--set=image.pullPolicy=Never")
             .arg(format!("--set-string=image.tag={}", self.args.image_tag));
         for chart in ["", "mariadb."] {
             // The image was built for this machine, whatever the published one has.

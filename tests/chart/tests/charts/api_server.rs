@@ -4,7 +4,6 @@ use std::io::Write as _;
 use std::net::TcpListener;
 use std::thread;
 
-use chart_tests::helm;
 use serde_json::{Value, json};
 use support::http;
 
@@ -30,7 +29,7 @@ pub(crate) fn refusals(installed: &[Value], values: &Value) -> Vec<Option<String
             );
         }
     });
-    let chart = helm::opennebula();
+    let chart = crate::released_chart();
     let install = [
         "install",
         RELEASE,

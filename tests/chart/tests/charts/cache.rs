@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use chart_tests::helm::{self, Error, Helm};
+use chart_tests::released;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -28,7 +29,21 @@ static FOLDER: LazyLock<PathBuf> = LazyLock::new(|| {
     folder
 });
 
-/// [`Helm::template`] for the chart of the repository.
+/// The chart of the repository as it would be released, which renders without values.
+pub(crate) fn released_chart() -> PathBuf {
+    let name = hex(&Sha256::digest(include_str!("../../src/released.rs")));
+    let chart = FOLDER.join(name).join("opennebula");
+    if !chart.exists() {
+        let copy = tempfile::tempdir_in(&*FOLDER).unwrap();
+        released::copy_chart(&copy.path().join("opennebula")).unwrap();
+        // Another test may have been faster.
+        let renamed = fs::rename(copy.path(), chart.parent().unwrap());
+        assert!(chart.exists(), "{renamed:?}");
+    }
+    chart
+}
+
+/// [`Helm::template`] for [`released_chart`].
 pub(crate) fn template(helm: &Helm, release: &str, values: &Value) -> Result<String, Error> {
     let program = fs::metadata(helm.program()).ok();
     let build = program.map(|program| (program.len(), program.modified().unwrap()));
@@ -36,9 +51,11 @@ pub(crate) fn template(helm: &Helm, release: &str, values: &Value) -> Result<Str
     settings.retain(|(name, _)| name.as_encoded_bytes().starts_with(b"HELM_"));
     // helm.rs has the arguments.
     let caller = include_str!("../../src/helm.rs");
+    let chart = released_chart();
     let key = format!(
-        "{:?} {build:?} {settings:?} {caller} {release} {values}",
-        helm.program()
+        "{:?} {build:?} {settings:?} {caller} {} {release} {values}",
+        helm.program(),
+        chart.display()
     );
     let path = FOLDER.join(hex(&Sha256::digest(key)));
 
@@ -49,7 +66,7 @@ pub(crate) fn template(helm: &Helm, release: &str, values: &Value) -> Result<Str
     if let Ok(answer) = kept {
         return answer.map_err(Error::Refused);
     }
-    let answer = match helm.template(&helm::opennebula(), release, values) {
+    let answer = match helm.template(&chart, release, values) {
         Ok(manifests) => Ok(manifests),
         // A Helm that was killed has not answered.
         Err(Error::Refused(message)) if message.contains("Error: ") => Err(message),

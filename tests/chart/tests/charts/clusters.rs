@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use chart_tests::helm::{self, Error};
+use chart_tests::helm::Error;
 use chart_tests::object::Object;
 use serde_json::{Value, json};
 
@@ -11,7 +11,7 @@ use crate::{HELMS, RELEASE, find, named, objects, refuses, render, settings};
 
 /// The render of each Helm.
 fn templates(flag: &[&str], values: &Value) -> Vec<Result<String, Error>> {
-    let chart = helm::opennebula();
+    let chart = crate::released_chart();
     let arguments = [&["template", RELEASE, chart.to_str().unwrap()], flag].concat();
     HELMS
         .iter()

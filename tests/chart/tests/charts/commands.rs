@@ -208,7 +208,7 @@ fn documented_commands_work() {
 /// readers write have samples.
 fn render_command(helm: &Helm, words: &[String]) -> String {
     let folder = tempfile::tempdir().unwrap();
-    let chart = helm::opennebula().canonicalize().unwrap().display().to_string();
+    let checkout = helm::opennebula().canonicalize().unwrap();
     let mut arguments = vec!["template".to_owned()];
     let mut words = words[1..].iter().map(String::as_str);
     while let Some(word) = words.next() {
@@ -221,11 +221,9 @@ fn render_command(helm: &Helm, words: &[String]) -> String {
             | "--rollback-on-failure"
             | "--install" => {}
             "--timeout" => drop(words.next()),
-            "oci://ghcr.io/pablodelarco/charts/opennebula"
-            | "opennebula/opennebula"
-            | "charts/opennebula"
-            | "$CHART" => {
-                arguments.push(chart.clone());
+            "charts/opennebula" => arguments.push(checkout.display().to_string()),
+            "oci://ghcr.io/pablodelarco/charts/opennebula" | "opennebula/opennebula" | "$CHART" => {
+                arguments.push(crate::released_chart().display().to_string());
             }
             "-f" | "--values" => {
                 words.next();

@@ -1,10 +1,9 @@
 //! The chart without values, and names that others rely on.
 
 use std::fs;
-use std::path::Path;
 
-use chart_tests::helm;
 use chart_tests::object::Object;
+use chart_tests::released;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -13,13 +12,14 @@ use crate::{manifests, manifests_of, names, objects, of_kind, render, yaml};
 /// A copy of the chart for snapshots, which a release of the chart or of OpenNebula must not change.
 pub(crate) fn chart_with_fixed_versions() -> TempDir {
     let copy = tempfile::tempdir().unwrap();
-    copy_folder(&helm::opennebula(), copy.path());
+    released::copy_chart(copy.path()).unwrap();
     for (folder, is_front_end) in [(".", true), ("charts/mariadb", false)] {
         let file = copy.path().join(folder).join("Chart.yaml");
         let mut chart = yaml(&file);
         chart["version"] = json!("1.2.3");
         if is_front_end {
             chart["appVersion"] = json!("7.8.9");
+            chart["annotations"][released::IMAGE_ANNOTATION] = chart["appVersion"].clone();
             let architectures = json!({"7.0": ["arm64"], "7.2": ["amd64", "arm64"], "7.8": ["amd64"]});
             chart["annotations"]["opennebula-kubernetes/architectures"] = json!(architectures.to_string());
             chart["dependencies"][0]["version"] = json!("1.2.3");
@@ -29,18 +29,6 @@ pub(crate) fn chart_with_fixed_versions() -> TempDir {
         fs::write(file, chart.to_string()).unwrap();
     }
     copy
-}
-
-pub(crate) fn copy_folder(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
-        let target = to.join(entry.file_name());
-        if entry.path().is_dir() {
-            copy_folder(&entry.path(), &target);
-        } else {
-            fs::copy(entry.path(), target).unwrap();
-        }
-    }
 }
 
 #[test]
@@ -66,7 +54,7 @@ fn objects_keep_their_names() {
 #[test]
 fn rendering_is_reproducible() {
     for values in [json!({}), everything()] {
-        let again = manifests_of(&helm::opennebula(), "opennebula", &values);
+        let again = manifests_of(&crate::released_chart(), "opennebula", &values);
         assert_eq!(manifests("opennebula", &values), again);
     }
 }

@@ -9,7 +9,7 @@ use crate::{HELMS, RELEASE, yaml};
 /// `tests/e2e` gives the same values to the preflight.
 #[test]
 fn documented_values_render() {
-    let chart = helm::opennebula().display().to_string();
+    let chart = crate::released_chart().display().to_string();
     let folder = tempfile::tempdir().unwrap();
     let [first, own] = ["first", "own"].map(|name| folder.path().join(name).display().to_string());
     let examples = examples::documented().unwrap();

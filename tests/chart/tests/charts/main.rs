@@ -43,6 +43,8 @@ use chart_tests::helm::{self, Error, Helm};
 use chart_tests::object::{self, Object, items};
 use serde_json::Value;
 
+use crate::cache::released_chart;
+
 static HELMS: LazyLock<Vec<Helm>> =
     LazyLock::new(|| helm::installed().unwrap_or_else(|error| panic!("{error}")));
 

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use chart_tests::helm;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -28,7 +27,7 @@ fn the_notes_follow_the_values() {
         contains: Vec<String>,
     }
     cases::check(include_str!("notes.yaml"), |Case { values, contains }| {
-        let notes = notes(&helm::opennebula(), &values);
+        let notes = notes(&crate::released_chart(), &values);
         for word in contains {
             assert!(
                 notes.contains(&word),

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use chart_tests::helm::{self, Helm};
 use chart_tests::object::Object;
+use chart_tests::released;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -15,7 +16,7 @@ const CHARTS: [&str; 2] = ["charts/opennebula", "charts/opennebula/charts/mariad
 
 /// Packages the chart into a folder.
 fn package(helm: &Helm, folder: &Path) {
-    let chart = helm::opennebula().display().to_string();
+    let chart = crate::released_chart().display().to_string();
     let folder = folder.display().to_string();
     helm.run(&["package", &chart, "--destination", &folder]).unwrap();
 }
@@ -72,12 +73,38 @@ fn the_package_renders_as_the_folder_does() {
     }
 }
 
+/// Docker Hub has another project's images under the default name, and the hooks would run one with access to Secrets.
+#[test]
+fn a_checkout_needs_an_image_of_the_user() {
+    let digest = format!("sha256:{}", "1".repeat(64));
+    for (values, is_refused) in [
+        (json!({}), true),
+        (json!({"image": {"tag": "latest"}}), true),
+        (json!({"global": {"imageRegistry": "mirror.example"}}), true),
+        (
+            json!({"image": {"repository": "hub/pablodelarco/opennebula"}}),
+            true,
+        ),
+        (json!({"image": {"repository": "team/own"}}), false),
+        (json!({"image": {"digest": digest}}), false),
+        (json!({"image": {"pullPolicy": "Never"}}), false),
+    ] {
+        for helm in &*HELMS {
+            let refusal = helm.template(&helm::opennebula(), RELEASE, &values).err();
+            let has_advice = refusal
+                .as_ref()
+                .map(|error| error.to_string().contains("make push REGISTRY="));
+            assert_eq!(has_advice, is_refused.then_some(true), "{values}: {refusal:?}");
+        }
+    }
+}
+
 /// A published chart names its image in an annotation, which the repository does not have.
 #[test]
 fn a_published_chart_pulls_its_image_by_digest() {
     let folder = tempfile::tempdir().unwrap();
     let chart = folder.path().join("opennebula");
-    crate::defaults::copy_folder(&helm::opennebula(), &chart);
+    released::copy_folder(&helm::opennebula(), &chart).unwrap();
     let image = format!("7.0.1-r2@sha256:{}", "0".repeat(64));
     let annotations = format!("annotations:\n  opennebula-kubernetes/image: {image}\n");
     let metadata = text("charts/opennebula/Chart.yaml").replace("annotations:\n", &annotations);

@@ -13,7 +13,7 @@ use crate::{HELMS, RELEASE, find, named, render, settings, warnings, yaml};
 /// `released` has the files of `examples` and of the chart's `ci`, each under the first release that had its values.
 #[test]
 fn the_values_of_all_releases_render_as_in_argo_cd_on_k3s() {
-    let chart = helm::opennebula();
+    let chart = crate::released_chart();
     let template = [
         "template",
         RELEASE,

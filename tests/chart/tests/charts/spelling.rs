@@ -9,7 +9,7 @@ use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses, 
 fn render_text(values: &str) -> Result<String, helm::Error> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, values).unwrap();
-    let chart = helm::opennebula().display().to_string();
+    let chart = crate::released_chart().display().to_string();
     let file = file.path().display().to_string();
     HELMS[0].run(&[
         "template",

@@ -1,7 +1,7 @@
 //! Values that Kubernetes, containerd or oned would refuse later, or that would not work: the chart refuses them, or warns if a release
 //! can have run with them.
 
-use chart_tests::helm::{self, Error};
+use chart_tests::helm::Error;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -71,7 +71,7 @@ fn a_release_name_that_no_service_can_have_is_refused() {
     for release in ["1st", "my.cloud"] {
         let expected = format!("{release}-opennebula or {release}-mariadb is not a valid Service name");
         for helm in &*HELMS {
-            let answer = helm.template(&helm::opennebula(), release, &json!({}));
+            let answer = helm.template(&crate::released_chart(), release, &json!({}));
             assert!(
                 matches!(&answer, Err(Error::Refused(message)) if message.contains(&expected)),
                 "{}: {answer:?}",

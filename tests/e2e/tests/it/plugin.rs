@@ -19,7 +19,7 @@ use crate::shell::Shell;
 /// the context.
 const AS_USER: &str = "export PATH=$PWD/bin:${PATH#*:} KUBECONFIG=$PWD/kubeconfig";
 const INSTALL: &str = r#"
-    make -C "$CHART/../.." install-plugin BINDIR="$PWD/bin"
+    make -C "${TEST_PLUGIN%/*}/.." install-plugin BINDIR="$PWD/bin"
     kubectl config view --minify --flatten >kubeconfig
     kubectl config --kubeconfig kubeconfig set-context --current --namespace it"#;
 /// The front-end of the release `second`.

@@ -3,11 +3,12 @@
 use std::any::type_name;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 pub(crate) use attributes::scenario;
+use chart_tests::released;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::ResourceExt as _;
 use serde::Deserialize;
@@ -17,6 +18,7 @@ use support::container::Service;
 use support::leaks::Secrets;
 use support::opennebula::{Value as Argument, call_at};
 use support::python;
+use tempfile::TempDir;
 
 use crate::cluster::{Cluster, READY_TIMEOUT, until};
 use crate::expect::expect_failure;
@@ -54,6 +56,8 @@ pub(crate) struct Release {
     pub(crate) values: Value,
     python: PathBuf,
     vm: Option<Vm>,
+    /// Has the chart as it would be released.
+    _charts: TempDir,
 }
 
 /// A pod, and the process of its oned.
@@ -107,13 +111,15 @@ impl Release {
             Err(_) => cluster.node(INGRESS_NODE_PORT)?,
         };
         let cache = python::cache(env!("CARGO_TARGET_TMPDIR"));
-        let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/opennebula");
+        let charts = tempfile::tempdir()?;
+        let chart = charts.path().join("opennebula");
+        released::copy_chart(&chart).context("cannot copy the chart")?;
         Ok(Self {
             helm: Helm {
                 program: variable("TEST_HELM").unwrap_or_else(|| "helm".into()),
                 kubeconfig,
                 namespace: namespace.to_owned(),
-                chart: chart.canonicalize()?,
+                chart,
             },
             cluster,
             ingress,
@@ -121,6 +127,7 @@ impl Release {
             values: json!({}),
             python: pyone::prepare(&cache.join("pyone"))?,
             vm: None,
+            _charts: charts,
         })
     }
 

@@ -52,6 +52,8 @@ pub(super) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
         &[
             &chart,
             "--plain-http",
+            // The package names no build, and the image is on the nodes.
+            "--set=image.pullPolicy=Never",
             "--create-namespace",
             "--wait",
             "--timeout",

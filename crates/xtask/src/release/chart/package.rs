@@ -94,7 +94,10 @@ mod tests {
         let helm = HELM.path(&repo);
         let dir = TempDir::new().unwrap();
         let fork = destination("Me/cloud", "a.test:5000/me/one", "").unwrap();
-        let archive = package(&fork, &repo.root, &helm, dir.path(), None).unwrap();
+        let image: Image = format!("{}-r1@sha256:{}", repo.release, "0".repeat(64))
+            .parse()
+            .unwrap();
+        let archive = package(&fork, &repo.root, &helm, dir.path(), Some(&image)).unwrap();
         let template = cmd(&helm).args(["template", "--kube-version=1.35.0"]);
         let objects = template.arg(archive).read().unwrap();
         let names: BTreeSet<_> = objects

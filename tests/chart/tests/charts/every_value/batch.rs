@@ -3,12 +3,11 @@
 
 use std::fs;
 
-use chart_tests::helm;
 use chart_tests::object::{Object, items};
+use chart_tests::released;
 use serde_json::{Value, json};
 
 use super::changes::{Change, merged};
-use crate::defaults::copy_folder;
 use crate::{HELMS, RELEASE, objects, try_find};
 
 #[derive(Debug, PartialEq, Eq)]
@@ -39,7 +38,7 @@ impl Rendered {
 /// The release with `values`, and that after each change. `None` stands for a change that leaves the workload exactly as it is.
 pub(super) fn render(values: &Value, changes: &[Change]) -> (Rendered, Vec<Option<Rendered>>) {
     let chart = tempfile::tempdir().unwrap();
-    copy_folder(&helm::opennebula(), chart.path());
+    released::copy_chart(chart.path()).unwrap();
     let mut cases = vec![values.clone()];
     cases.extend(changes.iter().map(|change| merged(values, &change.values)));
     fs::write(chart.path().join("cases.json"), json!(cases).to_string()).unwrap();
