@@ -353,9 +353,10 @@ externalDatabase:
   # @schema password
   password: ""
   tls:
-    # TLS mode: disabled, require (no verification), verify-ca (verifies the CA) or verify (also the host name). Prefer verify.
+    # TLS mode: disabled, prefer (if the server can), require (no verification), verify-ca (verifies the CA) or verify (also the host
+    # name). Only the last two protect against a man in the middle.
     # @schema tlsMode
-    mode: disabled
+    mode: prefer
     # Secret with the CA certificate, for example from cert-manager. Empty: the image's trust store.
     # @schema secretName
     caSecret: ""

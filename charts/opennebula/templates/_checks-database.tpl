@@ -24,11 +24,11 @@ No database is configured: mariadb.enabled and mariadbOperator.enabled are false
 {{- if and $tls.caSecret (not (hasPrefix "verify" $tls.mode)) }}
 externalDatabase.tls.caSecret is {{ quote $tls.caSecret }}, but externalDatabase.tls.mode is {{ $tls.mode }}, which does not check the server's certificate. Set the mode to verify.
 {{- end }}
-{{- if and $tls.clientSecret (eq $tls.mode "disabled") }}
-externalDatabase.tls.clientSecret is {{ quote $tls.clientSecret }}, but externalDatabase.tls.mode is disabled. Set the mode to verify.
+{{- if and $tls.clientSecret (has $tls.mode (list "disabled" "prefer")) }}
+externalDatabase.tls.clientSecret is {{ quote $tls.clientSecret }}, but externalDatabase.tls.mode is {{ $tls.mode }}. Set the mode to verify.
 {{- end }}
 {{- with .Values.mariadbOperator }}
-{{- if and .enabled (ne .tls.mode "disabled") (not (dig "tls" "enabled" true .spec)) }}
+{{- if and .enabled (not (has .tls.mode (list "disabled" "prefer"))) (not (dig "tls" "enabled" true .spec)) }}
 {{- /* Releases that accepted this had no tls.mode, so only its default can be in their values. */}}
 {{ if eq .tls.mode "verify" }}Doubt: {{ end }}mariadbOperator.tls.mode is {{ .tls.mode }}, but mariadbOperator.spec.tls.enabled is false, which leaves the connection without TLS. Set mariadbOperator.tls.mode=disabled too.
 {{- end }}

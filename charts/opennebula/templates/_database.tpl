@@ -12,6 +12,17 @@ app.kubernetes.io/name: {{ ternary (printf "%s-mariadb" (trunc 55 $alias)) "mari
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{/*
+The Secret with the dependency's certificate, if it has one. The Secrets Job puts it beside the generated passwords, and never into a Secret
+of the user. It must match mariadb.certificateSecret.
+*/}}
+{{- define "opennebula.mariadb.certificateSecret" -}}
+{{- if .Values.mariadb.tls.enabled -}}
+{{- $name := include "opennebula.mariadb.name" . -}}
+{{- .Values.mariadb.tls.existingSecret | default (ternary (printf "%s-tls" $name) $name (eq .Values.mariadb.auth.existingSecret $name)) -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The MariaDB resource of mariadb-operator. */}}
 {{- define "opennebula.mariadbOperator.name" -}}
 {{- printf "%s-db" (include "opennebula.shortened" (dict "name" (include "opennebula.releaseName" .) "most" 42)) -}}
@@ -31,18 +42,24 @@ host: {{ include "opennebula.mariadb.name" . | quote }}
 port: 3306
 name: {{ .Values.mariadb.auth.database | quote }}
 user: {{ .Values.mariadb.auth.username | quote }}
-{{- /* The server has the user's certificate, or a self-signed one that the Secrets Job generates together with the passwords. */}}
-{{- $tls := .Values.mariadb.tls }}
-{{- $hasCertificate := and $tls.enabled (or $tls.existingSecret (not .Values.mariadb.auth.existingSecret)) }}
-tls: {{ ternary "disabled" "verify" (not $hasCertificate) }}
+{{- $certificate := include "opennebula.mariadb.certificateSecret" . }}
+{{- $isGenerated := empty .Values.mariadb.tls.existingSecret }}
+{{- if not $certificate }}
+tls: disabled
+{{- else if and $isGenerated (ne $certificate (include "opennebula.mariadb.name" .)) }}
+{{- /* A generated certificate has the name of its Secret. It is its own authority, so no other certificate passes. */}}
+tls: verify-ca
+{{- else }}
+tls: verify
+{{- end }}
 files:
   - path: password
     secret: {{ .Values.mariadb.auth.existingSecret | default (include "opennebula.mariadb.name" .) | quote }}
     key: {{ .Values.mariadb.auth.existingSecretKeys.password | quote }}
-  {{- if $hasCertificate }}
+  {{- with $certificate }}
   - path: ca.crt
-    secret: {{ $tls.existingSecret | default (include "opennebula.mariadb.name" .) | quote }}
-    key: {{ ternary "tls.crt" "ca.crt" (empty $tls.existingSecret) }}
+    secret: {{ . | quote }}
+    key: {{ ternary "tls.crt" "ca.crt" $isGenerated }}
   {{- end }}
 {{- else if .Values.mariadbOperator.enabled -}}
 {{- with .Values.mariadbOperator -}}

@@ -9,7 +9,7 @@ DB_HOST: {{ $database.host | quote }}
 DB_PORT: {{ $database.port | int | quote }}
 DB_NAME: {{ $database.name | quote }}
 DB_USER: {{ $database.user | quote }}
-{{- if ne $database.tls "disabled" }}
+{{- if ne $database.tls "prefer" }}
 DB_TLS: {{ $database.tls }}
 {{- end }}
 {{- if include "opennebula.hasStandby" . }}

@@ -47,11 +47,11 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- end -}}
 {{- if and .Values.mariadb.enabled (not .Values.mariadb.auth.existingSecret) -}}
 {{- $keys := .Values.mariadb.auth.existingSecretKeys -}}
-{{- $own := dict $keys.password "password" $keys.rootPassword "password" -}}
-{{- if and .Values.mariadb.tls.enabled (not .Values.mariadb.tls.existingSecret) -}}
-{{- $own = merge $own (dict "tls.crt" "tls-certificate" "tls.key" "tls-key") -}}
+{{- $_ := set $generated (include "opennebula.mariadb.name" .) (dict $keys.password "password" $keys.rootPassword "password") -}}
 {{- end -}}
-{{- $_ := set $generated (include "opennebula.mariadb.name" .) $own -}}
+{{- if and .Values.mariadb.enabled .Values.mariadb.tls.enabled (not .Values.mariadb.tls.existingSecret) -}}
+{{- $certificate := dict "tls.crt" "tls-certificate" "tls.key" "tls-key" -}}
+{{- $generated = merge $generated (dict (include "opennebula.mariadb.certificateSecret" .) $certificate) -}}
 {{- end -}}
 {{- if and .Values.mariadbOperator.enabled (not .Values.mariadbOperator.existingSecret) -}}
 {{- $keys := .Values.mariadbOperator.existingSecretKeys -}}
@@ -69,7 +69,9 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- range $secret, $_ := include "opennebula.generatedSecrets" . | fromYaml }} {{ $secret }}=pods/{{ include "opennebula.fullname" $ }}-0
 {{- $isOwn := eq $secret (include "opennebula.secretName" $) -}}
 {{- if and $isOwn (not $.Values.persistence.existingClaim) }} {{ $secret }}=persistentvolumeclaims/{{ include "opennebula.claimName" $ }}{{ end -}}
-{{- if and $.Values.mariadb.enabled (or $isOwn (eq $secret $database)) }} {{ $secret }}=persistentvolumeclaims/{{ $database }}-data{{ end -}}
+{{- /* No data depends on a certificate. */ -}}
+{{- $hasPasswords := and (eq $secret $database) (not $.Values.mariadb.auth.existingSecret) -}}
+{{- if and $.Values.mariadb.enabled (or $isOwn $hasPasswords) }} {{ $secret }}=persistentvolumeclaims/{{ $database }}-data{{ end -}}
 {{- end -}}
 {{- end -}}
 

@@ -28,7 +28,7 @@ use std::time::Duration;
 use onepod_os::files::{self, FileError, failed};
 use onepod_os::process::family::group_of;
 use onepod_os::process::reaper::Reaper;
-use onepod_settings::MySql;
+use onepod_settings::{Encryption, MySql};
 use onepod_status::StatusBoard;
 use rustix::process::Pid;
 use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
@@ -113,7 +113,8 @@ impl Proxy {
         socket: PathBuf,
         lease_handle: Option<LeaseHandle>,
     ) -> Result<Option<Self>, FileError> {
-        if server.tls().is_none() && lease_handle.is_none() && server.with_bom().is_none() {
+        let is_plain = matches!(server.encryption(), Encryption::Disabled);
+        if is_plain && lease_handle.is_none() && server.with_bom().is_none() {
             return Ok(None);
         }
         let acceptor = Acceptor {

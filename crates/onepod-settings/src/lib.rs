@@ -70,7 +70,7 @@ pub use raw::is_setting;
 pub use secret::Secret;
 pub(crate) use service_environment::ServiceEnvironment;
 pub use ssh_key::{SshKey, SshKeyError};
-pub use tls::Tls;
+pub use tls::{Encryption, Tls};
 pub use values::{InvalidValue, is_host_name, switch};
 
 /// The settings of one start.
@@ -173,7 +173,7 @@ pub struct MySql {
     had_bom: bool,
     name: String,
     /// Boxed, because it is large.
-    tls: Option<Box<Tls>>,
+    encryption: Encryption,
     /// Services use the proxy even without encryption.
     has_proxy: bool,
     has_cache: bool,
@@ -531,14 +531,21 @@ impl MySql {
         &self.name
     }
 
-    /// `None`: connections are not encrypted.
+    pub fn encryption(&self) -> &Encryption {
+        &self.encryption
+    }
+
+    /// `None`: connections need not be encrypted.
     pub fn tls(&self) -> Option<&Tls> {
-        self.tls.as_deref()
+        match &self.encryption {
+            Encryption::Required(tls) => Some(tls),
+            Encryption::Disabled | Encryption::Preferred => None,
+        }
     }
 
     /// Whether services connect to the proxy, and not to the server.
     pub fn is_proxied(&self) -> bool {
-        self.has_proxy || self.tls.is_some()
+        self.has_proxy || self.tls().is_some()
     }
 
     /// Whether the proxy may answer repeated lookups itself.

@@ -25,7 +25,7 @@ use super::service_environment::{self, ServiceEnvironment};
 use super::source::Source;
 use super::ssh_key::{SshKey, SshKeyError};
 use super::table::{self, Form, Setting, TABLE};
-use super::tls::{self, Pem, Tls, Verification};
+use super::tls::{self, Encryption, Mode, Pem, Tls, Verification};
 use super::values::{self, Backend, InvalidValue};
 use super::{Database, MySql, Replica, Row, Settings, pem, text};
 
@@ -313,7 +313,7 @@ impl Resolver<'_> {
         let user = self.value_or_default("DB_USER", values::database_user);
         let password = self.secret("DB_PASSWORD", values::database_password);
         let name = self.value_or_default("DB_NAME", values::database_name);
-        let tls = self.database_tls();
+        let encryption = self.database_encryption();
         let has_cache = self.value_or_default("DB_CACHE", values::yes_or_no);
         let has_monitoring_indexes = self.value_or_default("DB_MONITORING_INDEXES", values::yes_or_no);
         if backend? == Backend::Sqlite {
@@ -350,7 +350,7 @@ impl Resolver<'_> {
             password_file,
             had_bom: given.had_bom,
             name: name?,
-            tls: tls.map(Box::new),
+            encryption: encryption?,
             has_proxy: false,
             has_cache: has_cache?,
             has_monitoring_indexes: has_monitoring_indexes?,
@@ -358,7 +358,7 @@ impl Resolver<'_> {
         }))
     }
 
-    fn database_tls(&mut self) -> Option<Tls> {
+    fn database_encryption(&mut self) -> Option<Encryption> {
         let mode = self.value_or_default("DB_TLS", tls::mode);
         let mut pem = |name: &str, rule: fn(&str) -> Result<String, InvalidValue>| {
             Some(Pem::new(self.value(name, rule)?, self.raw.get(name)?))
@@ -373,10 +373,12 @@ impl Resolver<'_> {
             }
         }
         let mode = mode?;
+        let files = ["DB_TLS_CA", "DB_TLS_CERT", "DB_TLS_KEY"];
         let (without_effect, name): (&[&str], _) = match mode {
-            None => (&["DB_TLS_CA", "DB_TLS_CERT", "DB_TLS_KEY"], "disabled"),
-            Some(Verification::None) => (&["DB_TLS_CA"], "require"),
-            Some(_) => (&[], ""),
+            Mode::Disabled => (&files, "disabled"),
+            Mode::Prefer => (&files, "prefer"),
+            Mode::Require(Verification::None) => (&["DB_TLS_CA"], "require"),
+            Mode::Require(_) => (&[], ""),
         };
         for setting in without_effect {
             if self.raw.get(setting).is_some() {
@@ -384,10 +386,14 @@ impl Resolver<'_> {
                 self.refuse(setting, problem, "Set DB_TLS=verify, or remove it.");
             }
         }
-        Some(Tls {
-            verification: mode?,
-            authorities,
-            client: certificate.zip(key),
+        Some(match mode {
+            Mode::Disabled => Encryption::Disabled,
+            Mode::Prefer => Encryption::Preferred,
+            Mode::Require(verification) => Encryption::Required(Box::new(Tls {
+                verification,
+                authorities,
+                client: certificate.zip(key),
+            })),
         })
     }
 

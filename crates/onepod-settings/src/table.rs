@@ -156,8 +156,8 @@ pub(crate) const TABLE: &[Setting] = &[
             "mariadbOperator.tls.mode",
             "externalDatabase.tls.mode",
         ],
-        default: "disabled",
-        description: "Encryption of all connections to the database. verify: the server's certificate must be valid for DB_HOST. verify-ca: only its certificate authority is checked. require: encrypted without a check, so somebody who can redirect the connection can read it.",
+        default: "prefer",
+        description: "Encryption of all connections to the database. verify: the server's certificate must be valid for DB_HOST. verify-ca: only its certificate authority is checked. require: encrypted without a check, so somebody who can redirect the connection can read it. prefer: like require if the server can, and otherwise not encrypted. disabled: never encrypted.",
         form: Form::Plain,
     },
     Setting {

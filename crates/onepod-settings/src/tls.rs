@@ -12,6 +12,23 @@ use super::raw::{Given, read_limited};
 use super::values::{InvalidValue, invalid};
 use super::{Origin, Secret, pem};
 
+/// When the connection to the database server is encrypted.
+#[derive(Debug, Clone)]
+pub enum Encryption {
+    Disabled,
+    /// Whenever the server can, and without a check of its certificate.
+    Preferred,
+    Required(Box<Tls>),
+}
+
+/// The value of `DB_TLS`.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Mode {
+    Disabled,
+    Prefer,
+    Require(Verification),
+}
+
 /// How the connection to the database server is encrypted.
 #[derive(Debug, Clone)]
 pub struct Tls {
@@ -71,16 +88,16 @@ impl Pem {
     }
 }
 
-/// `None`: the connection is not encrypted.
-pub(super) fn mode(text: &str) -> Result<Option<Verification>, InvalidValue> {
+pub(super) fn mode(text: &str) -> Result<Mode, InvalidValue> {
     match text {
-        "disabled" => Ok(None),
-        "require" => Ok(Some(Verification::None)),
-        "verify-ca" => Ok(Some(Verification::Authority)),
-        "verify" => Ok(Some(Verification::Host)),
+        "disabled" => Ok(Mode::Disabled),
+        "prefer" => Ok(Mode::Prefer),
+        "require" => Ok(Mode::Require(Verification::None)),
+        "verify-ca" => Ok(Mode::Require(Verification::Authority)),
+        "verify" => Ok(Mode::Require(Verification::Host)),
         _ => invalid(
             format!("\"{text}\" is not a valid mode"),
-            "Write disabled, require, verify-ca or verify.",
+            "Write disabled, prefer, require, verify-ca or verify.",
         ),
     }
 }

@@ -107,7 +107,7 @@ With DB_TLS, the vendor's tools and `mysql` connect to a Unix socket, and a prox
 front-end has this proxy. Without one, this command is it, until SIGTERM or Ctrl-C.
 
 Exit codes:
-   0  stopped on request, or connections are not encrypted
+   0  stopped on request, or DB_TLS requires no encryption
    1  failed, or a front-end is running; the reason is on standard error
   64  invalid settings, all of them listed
 

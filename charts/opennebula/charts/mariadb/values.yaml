@@ -50,10 +50,9 @@ auth:
     rootPassword: root-password
 
 tls:
-  # Enable TLS; the front-end verifies the server's certificate. The opennebula chart's Job generates it together with the passwords.
+  # Enable TLS; the front-end verifies the server's certificate. The opennebula chart's Job generates it, unless you name a Secret below.
   enabled: true
-  # Your own Secret with tls.crt, tls.key and ca.crt, for example from cert-manager: the certificate must be valid for <release>-mariadb. With
-  # auth.existingSecret, connections are encrypted only if you set this.
+  # Your own Secret with tls.crt, tls.key and ca.crt, for example from cert-manager: the certificate must be valid for <release>-mariadb.
   # @schema secretName
   existingSecret: ""
 

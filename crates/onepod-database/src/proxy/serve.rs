@@ -32,7 +32,7 @@ impl FailStop {
         let upstream = &self.relay.upstream;
         let opened = unless_closed(client, self.open()).await?;
         let login = greet(client, &opened.greeting).await?;
-        let account = upstream.account(&opened.greeting, &login).await;
+        let account = upstream.account(&opened, &login).await;
         let account = account.unwrap_or_else(|| upstream.server.clone());
         let mut link = Link::new(self, login.clone(), account);
         let accepted = unless_closed(client, link.log_in(opened)).await?;

@@ -17,7 +17,7 @@ pub(crate) async fn run(paths: &Paths) -> CommandResult {
         return Err("a front-end runs in this container and has this proxy already".into());
     }
     let Some(proxy) = database::start_proxy(&settings, paths, None)? else {
-        print("connections to the database are not encrypted (DB_TLS), so no proxy is needed\n");
+        print("the database needs no encryption (DB_TLS), so no proxy is needed\n");
         return Ok(ExitCode::SUCCESS);
     };
     print(&format!(

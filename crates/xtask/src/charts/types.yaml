@@ -260,7 +260,7 @@ databaseName:
   schema: {type: string, pattern: '^[A-Za-z0-9_]+$', maxLength: 64}
 tlsMode:
   words: mode
-  schema: {type: string, enum: [disabled, require, verify-ca, verify]}
+  schema: {type: string, enum: [disabled, prefer, require, verify-ca, verify]}
 serverOptions:
   words: map of options
   schema:

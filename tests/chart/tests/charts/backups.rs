@@ -165,7 +165,7 @@ fn the_job_may_overwrite_only_what_the_front_end_may() {
 fn a_request_is_checked_although_all_secrets_are_the_users() {
     let objects = render(&values(&json!({
         "opennebula": {"existingSecret": "mine"},
-        "mariadb": {"auth": {"existingSecret": "database"}},
+        "mariadb": {"auth": {"existingSecret": "database"}, "tls": {"existingSecret": "database"}},
     })));
     let job = &readers(&objects)[0]["spec"]["containers"][0];
     assert_eq!(named(&job["env"], "ONEPOD_RESTORE_SNAPSHOT")["value"], "latest");

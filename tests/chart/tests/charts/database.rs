@@ -34,8 +34,23 @@ fn the_connection_to_the_server_of_the_release_is_encrypted_where_it_has_a_certi
             &["mine/tls.crt=tls.crt", "mine/tls.key=tls.key"],
             Some("mine/ca.crt=ca.crt"),
         ),
-        // The Job may not change this Secret.
-        (json!({"auth": {"existingSecret": "passwords"}}), &[], None),
+        (
+            json!({"auth": {"existingSecret": "passwords"}}),
+            &[
+                "opennebula-mariadb/tls.crt=tls.crt",
+                "opennebula-mariadb/tls.key=tls.key",
+            ],
+            Some("opennebula-mariadb/tls.crt=ca.crt"),
+        ),
+        // The Job may not change a Secret of the user.
+        (
+            json!({"auth": {"existingSecret": "opennebula-mariadb"}}),
+            &[
+                "opennebula-mariadb-tls/tls.crt=tls.crt",
+                "opennebula-mariadb-tls/tls.key=tls.key",
+            ],
+            Some("opennebula-mariadb-tls/tls.crt=ca.crt"),
+        ),
         (
             json!({"tls": {"enabled": false, "existingSecret": "mine"}}),
             &[],
@@ -60,12 +75,36 @@ fn the_connection_to_the_server_of_the_release_is_encrypted_where_it_has_a_certi
         let files = secret_files(pod(&objects, "opennebula"), "database-secret");
         let found = files.iter().find(|file| file.ends_with("=ca.crt"));
         assert_eq!(found.map(String::as_str), authority, "{mariadb}");
-        assert_eq!(settings(&objects)["DB_TLS"] == "verify", authority.is_some());
+        let mode = match authority {
+            None => "disabled",
+            // That certificate has the name of its Secret.
+            Some(file) if file.starts_with("opennebula-mariadb-tls/") => "verify-ca",
+            Some(_) => "verify",
+        };
+        assert_eq!(settings(&objects)["DB_TLS"], mode);
         // A renewed certificate is loaded.
         let containers = items(&database["containers"]).len();
         assert_eq!(
             containers,
             1 + usize::from(certificate.first() == Some(&"mine/tls.crt=tls.crt"))
         );
+    }
+}
+
+/// An existing database has a volume and no such Secret yet, which must not count as the loss of that Secret.
+#[test]
+fn the_job_adds_a_certificate_to_the_passwords_of_the_user() {
+    let objects = render(&json!({"mariadb": {"auth": {"existingSecret": "passwords"}}}));
+    let job = crate::of_kind(&objects, "Job").find(|job| job.name().starts_with("opennebula-secrets"));
+    let container = job.unwrap().pod().unwrap()["containers"][0].to_string();
+    assert!(
+        container.contains("--key=opennebula-mariadb/tls.crt=tls-certificate"),
+        "{container}"
+    );
+    for absent in [
+        "--key=opennebula-mariadb/password",
+        "opennebula-mariadb=persistentvolumeclaims/",
+    ] {
+        assert!(!container.contains(absent), "{container}");
     }
 }

@@ -360,7 +360,7 @@ fn the_policy_of_the_job_exists_when_the_job_runs() {
     assert_eq!(policy.at("/metadata/annotations"), &Value::Null);
     let no_job = render(&json!({
         "opennebula": {"existingSecret": "mine"},
-        "mariadb": {"auth": {"existingSecret": "mine-too"}},
+        "mariadb": {"auth": {"existingSecret": "mine-too"}, "tls": {"existingSecret": "mine-too"}},
     }));
     assert!(try_find(&no_job, "NetworkPolicy", "opennebula-secrets").is_none());
     assert!(try_find(&no_job, "NetworkPolicy", "opennebula").is_some());

@@ -22,7 +22,10 @@ fn own() -> Value {
             "existingSecret": "mine",
             "existingSecretKeys": {"password": "pw", "oneKey": "", "fireedgeKey": "fk", "serveradminSecret": "", "sshPrivateKey": "id"},
         },
-        "mariadb": {"auth": {"existingSecret": "mine-too", "existingSecretKeys": {"password": "user", "rootPassword": "root"}}},
+        "mariadb": {
+            "auth": {"existingSecret": "mine-too", "existingSecretKeys": {"password": "user", "rootPassword": "root"}},
+            "tls": {"enabled": false},
+        },
     })
 }
 
@@ -278,7 +281,7 @@ fn the_job_creates_missing_keys_with_minimal_rights() {
             json!(["opennebula-mariadb"]),
         ),
         (
-            json!({"mariadb": {"auth": {"existingSecret": "mine"}}}),
+            json!({"mariadb": {"auth": {"existingSecret": "mine"}, "tls": {"existingSecret": "mine"}}}),
             own.to_vec(),
             json!(["opennebula"]),
         ),

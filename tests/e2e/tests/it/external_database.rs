@@ -45,7 +45,7 @@ fn external_database() -> Result<()> {
     scenario(external_database, |release| {
         release.step("install", |release| {
             require_minimums(&release.cluster)?;
-            start_server(release, "")?;
+            start_server(release, "--set tls.enabled=false")?;
             let values = json!({"mariadb": {"enabled": false}, "externalDatabase": {"host": SERVER, "existingSecret": SERVER}});
             data::install(release, API, &values)
         })?;

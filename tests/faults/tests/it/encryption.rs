@@ -55,6 +55,41 @@ fn sql_is_unreadable_on_the_network(bed: &mut TestBed) -> Result<()> {
     Ok(())
 }
 
+/// Without any setting, a server that has a certificate gets no SQL in clear, neither from oned nor from the tools.
+#[fault]
+fn encryption_is_the_default_where_the_server_has_it(bed: &mut TestBed) -> Result<()> {
+    bed.database
+        .set_certificate(&Authority::new()?.issue("any-name")?)?;
+    bed.database.restart()?;
+    let recording = Recording::start(PORT)?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    front_end.run(&["onepod", "dump", "/var/lib/one/dump.sql"])?;
+    let traffic = recording.finish()?;
+    ensure!(
+        traffic.len() > 10_000,
+        "only {} bytes were recorded",
+        traffic.len()
+    );
+    ensure!(!is_readable(&traffic), "SQL is readable on the network");
+    Ok(())
+}
+
+/// A server whose TLS has nothing in common with onepod's stays usable without a setting.
+#[fault]
+fn a_server_with_outdated_tls_is_usable_by_default(bed: &mut TestBed) -> Result<()> {
+    bed.database.set_certificate(&Authority::new()?.issue(HOST)?)?;
+    let outdated = ["--tls-version=TLSv1.2", "--ssl-cipher=ECDHE-ECDSA-AES128-SHA"];
+    bed.database.options.extend(outdated.map(str::to_owned));
+    bed.database.restart()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    expect(
+        &front_end.output(),
+        &["a connection is not encrypted (DB_TLS=prefer)"],
+    )
+}
+
 /// A front-end that does not trust its server says why, waits, and starts when the certificate is right. A running one uses a new
 /// authority and a new certificate without a restart.
 #[fault]

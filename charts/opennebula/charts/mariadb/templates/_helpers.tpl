@@ -130,14 +130,11 @@ storageClass: {{ $old.storageClass | default .Values.persistence.storageClass | 
 {{- merge $annotations (.Values.persistence.annotations | default dict) | toJson }}
 {{- end -}}
 
-{{/* The Secret with the server's certificate, if it has one. opennebula.database of the parent chart must agree, or the front-end cannot connect. */}}
+{{/* The Secret with the server's certificate, if it has one. It must match opennebula.mariadb.certificateSecret of the parent chart. */}}
 {{- define "mariadb.certificateSecret" -}}
 {{- if .Values.tls.enabled -}}
-{{- if .Values.tls.existingSecret -}}
-{{- .Values.tls.existingSecret -}}
-{{- else if not .Values.auth.existingSecret -}}
-{{- include "mariadb.name" . -}}
-{{- end -}}
+{{- $name := include "mariadb.name" . -}}
+{{- .Values.tls.existingSecret | default (ternary (printf "%s-tls" $name) $name (eq .Values.auth.existingSecret $name)) -}}
 {{- end -}}
 {{- end -}}
 

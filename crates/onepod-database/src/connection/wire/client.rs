@@ -49,7 +49,7 @@ async fn exchange_logins(
     let opened = upstream.open().await?;
     let login = greet(client, &opened.greeting).await?;
     *number = 2;
-    let Some(account) = upstream.account(&opened.greeting, &login).await else {
+    let Some(account) = upstream.account(&opened, &login).await else {
         let mut server = server::within(REQUEST_TIMEOUT, upstream.send_login(opened, &login)).await?;
         copy_login(client, &mut server, number).await?;
         return Ok(server);

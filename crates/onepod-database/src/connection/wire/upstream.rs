@@ -1,8 +1,9 @@
 //! The proxy as a client of the server: it connects, encrypts, logs in, and prepares the session.
 
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
-use onepod_settings::MySql;
+use onepod_settings::tls::Verification;
+use onepod_settings::{Encryption, MySql, Tls};
 use rustls::pki_types::ServerName;
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
@@ -38,13 +39,35 @@ pub(crate) struct Upstream {
 pub(crate) struct Opened {
     stream: TcpStream,
     pub(crate) greeting: Greeting,
+    /// `None`: the login and the session are not encrypted.
+    tls: Option<Arc<Configurations>>,
+}
+
+impl Opened {
+    fn exchange<'a>(&self, account: &'a MySql) -> Exchange<'a> {
+        Exchange {
+            plugin: self.greeting.plugin.to_owned(),
+            nonce: self.greeting.nonce.clone(),
+            password: account.password().expose().as_bytes(),
+            is_encrypted: self.tls.is_some(),
+        }
+    }
 }
 
 impl Upstream {
     pub(crate) fn new(server: &MySql) -> Self {
+        let tls = match server.encryption() {
+            Encryption::Disabled => None,
+            Encryption::Preferred => Some(Tls {
+                verification: Verification::None,
+                authorities: None,
+                client: None,
+            }),
+            Encryption::Required(tls) => Some(Tls::clone(tls)),
+        };
         Self {
             server: server.clone(),
-            tls: server.tls().cloned().map(Configurations::new).map(Arc::new),
+            tls: tls.map(Configurations::new).map(Arc::new),
             charset: SessionCharset::default(),
         }
     }
@@ -57,17 +80,22 @@ impl Upstream {
         })
         .await?;
         let greeting = Greeting::parse(&unless_error(first.payload)?)?;
-        if self.tls.is_some() && !greeting.offers_tls {
+        if self.server.tls().is_some() && !greeting.offers_tls {
             let text = "the server does not offer TLS; configure a certificate on the server, or set DB_TLS=disabled";
             return Err(MySqlError::Tls(text.to_owned()).into());
         }
-        Ok(Opened { stream, greeting })
+        let tls = self.tls.clone().filter(|_| greeting.offers_tls);
+        Ok(Opened {
+            stream,
+            greeting,
+            tls,
+        })
     }
 
     /// The account of the settings, if the client has proven that it knows its password: the first one, or the present one.
-    pub(crate) async fn account(&self, greeting: &Greeting, login: &Login) -> Option<MySql> {
+    pub(crate) async fn account(&self, opened: &Opened, login: &Login) -> Option<MySql> {
         let fits = |account: &MySql| {
-            let response = self.exchange(account, greeting).first_response();
+            let response = opened.exchange(account).first_response();
             login.user == account.user().as_bytes() && response.is_ok_and(|right| right == login.response)
         };
         if fits(&self.server) {
@@ -76,23 +104,14 @@ impl Upstream {
         Some(server::other_password(&self.server, &self.server).await).filter(fits)
     }
 
-    fn exchange<'a>(&self, account: &'a MySql, greeting: &Greeting) -> Exchange<'a> {
-        Exchange {
-            plugin: greeting.plugin.to_owned(),
-            nonce: greeting.nonce.clone(),
-            password: account.password().expose().as_bytes(),
-            is_encrypted: self.tls.is_some(),
-        }
-    }
-
-    /// Sends a login as it is, encrypted if the settings say so.
+    /// Sends a login as it is, encrypted if the settings and the server allow it.
     pub(crate) async fn send_login(
         &self,
         opened: Opened,
         login: &Login,
     ) -> Result<Box<dyn Stream>, MySqlError> {
         let mut plain = BufReader::with_capacity(CHUNK_SIZE, opened.stream);
-        let Some(configurations) = &self.tls else {
+        let Some(configurations) = &opened.tls else {
             write(&mut plain, 1, &login.payload(false)).await?;
             return Ok(Box::new(plain));
         };
@@ -118,11 +137,39 @@ impl Upstream {
         login: &Login,
         account: &MySql,
     ) -> Result<Session, UpstreamError> {
-        match (self.log_in_as(opened, login, account).await, account.with_bom()) {
+        match (
+            self.log_in_or_fall_back(opened, login, account).await,
+            account.with_bom(),
+        ) {
             (Err(error), Some(other)) if error.is_wrong_password() => {
-                Box::pin(async { self.log_in_as(self.open().await?, login, &other).await }).await
+                Box::pin(async { self.log_in_or_fall_back(self.open().await?, login, &other).await }).await
             }
             (outcome, _) => outcome,
+        }
+    }
+
+    /// Old servers offer only releases of TLS or ciphers that rustls lacks. Where TLS is merely preferred, they count as servers without it.
+    async fn log_in_or_fall_back(
+        &self,
+        opened: Opened,
+        login: &Login,
+        account: &MySql,
+    ) -> Result<Session, UpstreamError> {
+        static WARNING: Once = Once::new();
+        let is_optional = opened.tls.is_some() && self.server.tls().is_none();
+        match self.log_in_as(opened, login, account).await {
+            Err(UpstreamError::Failed(MySqlError::Tls(reason))) if is_optional => {
+                let plain = Opened {
+                    tls: None,
+                    ..self.open().await?
+                };
+                let session = Box::pin(self.log_in_as(plain, login, account)).await?;
+                WARNING.call_once(|| {
+                    tracing::warn!("database: a connection is not encrypted (DB_TLS=prefer): {reason}")
+                });
+                Ok(session)
+            }
+            outcome => outcome,
         }
     }
 
@@ -132,7 +179,7 @@ impl Upstream {
         login: &Login,
         account: &MySql,
     ) -> Result<Session, UpstreamError> {
-        let mut exchange = self.exchange(account, &opened.greeting);
+        let mut exchange = opened.exchange(account);
         let mut login = login.clone();
         login.user = account.user().into();
         login.plugin = exchange.plugin.clone();

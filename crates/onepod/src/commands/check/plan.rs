@@ -9,7 +9,7 @@ use onepod_planner::Declaration;
 use onepod_render as render;
 use onepod_settings::ssh_key::KEY_FILES;
 use onepod_settings::{self as settings, helm, redaction, time_zone};
-use onepod_settings::{Database, Origin, Settings};
+use onepod_settings::{Database, Encryption, Origin, Settings};
 use onepod_supervisor::services::Config;
 
 pub(super) fn plan(
@@ -101,9 +101,10 @@ fn writes(settings: &Settings, paths: &Paths, rendered: Option<&render::Plan>) -
                 server.host(),
                 server.port(),
                 server.user(),
-                match server.tls() {
-                    Some(_) => "encrypted",
-                    None => "not encrypted",
+                match server.encryption() {
+                    Encryption::Required(_) => "encrypted",
+                    Encryption::Preferred => "encrypted if the server can",
+                    Encryption::Disabled => "not encrypted",
                 }
             )
         }

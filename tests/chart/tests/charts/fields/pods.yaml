@@ -170,7 +170,7 @@ A restore keeps the user's memory limit:
         equals: {/spec/template/spec/containers/0/resources/limits/memory: 1Gi}
 
 A release with its own Secrets can do without Roles:
-  - values: {jobs: {rbac: false}, opennebula: {existingSecret: mine}, mariadb: {auth: {existingSecret: mine}}}
+  - values: {jobs: {rbac: false}, opennebula: {existingSecret: mine}, mariadb: {auth: {existingSecret: mine}, tls: {existingSecret: mine}}}
     objects:
       Role/*: null
       Job/opennebula-preflight:

@@ -14,7 +14,7 @@ three databases:
 # External databases.
 a CA without TLS:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db, tls: {caSecret: ca}}}
-  refused: ['externalDatabase.tls.caSecret is "ca"', mode is disabled]
+  refused: ['externalDatabase.tls.caSecret is "ca"', mode is prefer]
 a CA without verification:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db, tls: {mode: require, caSecret: ca}}}
   refused: [mode is require]
