@@ -10,7 +10,7 @@ config:
     IM_MAD[NAME=dummy]: {SUNSTONE_NAME: Dummy, EXECUTABLE: one_im_sh, ARGUMENTS: "-r 3 -t 15 -w 90 dummy", THREADS: 0}
 cloud:
   groups:
-    developers: {}
+    developers: {vdcs: [default]}
   users:
     # Without a password, nobody can log in until `oneuser passwd demo` sets one.
     demo: {groups: [developers]}

@@ -145,7 +145,6 @@ cloud:
     developers: {hosts: ["*"], datastores: [default, system], networks: [services]}
     analysts: {hosts: ["*"], datastores: [default, system], networks: [reports]}
 
-  # Without `vdcs`, a group is in the VDC `default`, and may use all networks.
   groups:
     developers:
       vdcs: [developers]

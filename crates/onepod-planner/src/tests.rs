@@ -124,6 +124,23 @@ fn the_examples_are_valid_and_can_begin() {
 }
 
 #[test]
+fn only_a_new_group_must_name_its_vdcs() {
+    let vdc = state("<VDC><ID>0</ID><NAME>default</NAME></VDC>");
+    let changes = planned("{groups: {team: {}}, users: {eve: {groups: [team]}}}", &vdc);
+    assert_eq!(methods(&changes), [""; 0]);
+    assert!(reason(&changes[0]).contains("vdcs: [default]"));
+    for vdcs in ["[default]", "[]"] {
+        let changes = planned(&format!("{{groups: {{team: {{vdcs: {vdcs}}}}}}}"), &vdc);
+        assert_eq!(methods(&changes), ["one.group.allocate"]);
+    }
+    let existing = state("<GROUP><ID>100</ID><NAME>team</NAME><TEMPLATE><A>a</A></TEMPLATE></GROUP>");
+    assert_eq!(
+        methods(&planned("{groups: {team: {A: b}}}", &existing)),
+        ["one.group.update"]
+    );
+}
+
+#[test]
 fn objects_and_values_lead_to_their_calls() {
     #[derive(serde::Deserialize)]
     struct Case {

@@ -52,6 +52,13 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
     let template = Text(attributes.to_xml());
     let cluster = Int(parents.first().copied().unwrap_or(DEFAULT_CLUSTER));
     let arguments = match kind {
+        // oned puts a new group into the VDC `default`. A slave refuses the creation for its own reason.
+        Kind::Group if declared.parents.is_none() && !draft.state.follows_master => {
+            return draft.fail(
+                "a new group needs vdcs: name a VDC with what its members may use, or write `vdcs: [default]` for all networks and \
+                 datastores",
+            );
+        }
         Kind::Group | Kind::Cluster => vec![name],
         Kind::User => {
             let driver = declared.driver.as_deref().unwrap_or("core");

@@ -59,7 +59,7 @@ fn doubtful_values_are_applied_with_a_warning() {
             "t.old-key has no value",
         ),
         (
-            "{groups: {team: }, users: {a: {groups: [team]}}}",
+            "{clusters: {team: }, hosts: {kvm: {cluster: team}}}",
             "team",
             "team is null, and declared",
         ),

@@ -113,7 +113,7 @@ impl Drop for Release<'_> {
 }
 
 fn add_group(release: &Release<'_>, number: usize) -> Result<()> {
-    let groups = (0..=number).map(|group| format!("--set-json=cloud.groups.added-{group}={{}}"));
+    let groups = (0..=number).map(|group| format!("--set=cloud.groups.added-{group}.vdcs={{default}}"));
     run(release.upgrade().args(groups))?;
     until_every(
         Duration::from_millis(500),

@@ -3,7 +3,7 @@ cloud:
     east: {clusters: [east], hosts: [kvm-1], datastores: ["*"], networks: [guests]}
   groups:
     developers: {FIREEDGE: {DEFAULT_VIEW: user, VIEWS: "user,cloud"}, vdcs: [east], VM_QUOTA: {VMS: 4, CPU: 2.5}}
-    auditors: {create: [VM, DOCUMENT]}
+    auditors: {vdcs: [default], create: [VM, DOCUMENT]}
   securityGroups:
     web:
       RULE:

@@ -3,7 +3,7 @@
 use super::*;
 
 const IMAGE: &str = "cloud:
-  groups: {unrelated: {}}
+  groups: {unrelated: {vdcs: [default]}}
   images: {system: {PATH: {secretKeyRef: {name: logins, key: url}}}}
   templates: {small: {DISK: {IMAGE: system}}}
 ";
@@ -20,7 +20,7 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     ensure!(!status.contains("system.img"), "{status}");
     info(bed, "group", "unrelated")?;
     // The front-end's own retries would change the image between the next steps.
-    declare(bed, "cloud: {groups: {unrelated: {}}}")?;
+    declare(bed, "cloud: {groups: {unrelated: {vdcs: [default]}}}")?;
     wait_for(&front_end, "in-sync")?;
 
     // It would hold a thread of oned's API for ever.

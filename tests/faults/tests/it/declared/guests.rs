@@ -8,7 +8,7 @@ use super::*;
 const TEAM: &str = "cloud:
   hosts: {kvm: {IM_MAD: dummy}}
   datastores: {d: {TYPE: SYSTEM_DS, TM_MAD: dummy}}
-  groups: {team: {}}
+  groups: {team: {vdcs: [default]}}
   users: {alice: {groups: [team], password: {secretKeyRef: {name: logins, key: alice}}}}
 ";
 
@@ -105,7 +105,7 @@ fn a_tightened_network(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn units_and_numbers(bed: &mut TestBed) -> Result<()> {
     let (front_end, alice) = start_with_team(bed)?;
-    let cloud = "cloud: {groups: {team: {VM_QUOTA: {MEMORY: 3Gi}}}, templates: {small: {CPU: 500m, MEMORY: 2Gi, permissions: '644'}}}";
+    let cloud = "cloud: {groups: {team: {vdcs: [default], VM_QUOTA: {MEMORY: 3Gi}}}, templates: {small: {CPU: 500m, MEMORY: 2Gi, permissions: '644'}}}";
     apply(bed, &front_end, cloud)?;
     by_hand(bed, &front_end, "plan", cloud, 0)?;
     for doubtful in [

@@ -128,7 +128,7 @@ fn earlier_group(bed: &mut TestBed) -> Result<()> {
     main.call("carol:carol", "one.user.update", &imitation)?;
     edge.expect_tables_of(&main, bed)?;
     expect_refusal(&edge.expect_running_vm("carol:carol"), "CREATE VM")?;
-    apply(&main, "{groups: {team: {}}}")?.success()?;
+    apply(&main, "{groups: {team: {vdcs: [default]}}}")?.success()?;
     until("the repaired ACL", ACL_TIMEOUT, || {
         edge.expect_running_vm("carol:carol")
     })?;
