@@ -718,7 +718,9 @@ ingress:
   # @schema labels
   labels: {}
   tls:
-    enabled: false
+    # A new Ingress must choose. false: passwords cross the network in clear, unless a load balancer in front has the certificate.
+    # @schema {"type": ["boolean", "string"], "enum": [true, false, ""]}
+    enabled: ""
     # Empty: <fullname>-tls
     # @schema secretName
     secretName: ""
@@ -745,7 +747,7 @@ ingress:
   onegate: {}
 
 # Routes of the Gateway API, which must be installed. Each accepts: enabled, kind (HTTPRoute or TCPRoute), apiVersion, parentRefs,
-# hostnames, annotations, labels, matches, filters, timeouts, additionalRules.
+# hostnames, annotations, labels, matches, filters, timeouts, additionalRules. A new HTTPRoute must name its listener in parentRefs.
 route:
   # Web interface.
   # @schema route

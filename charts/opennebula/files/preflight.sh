@@ -31,6 +31,10 @@ if [ -n "${PREFLIGHT_TAKES_PORT_22:-}" ] && ! is_there "$PREFLIGHT/installed"; t
   refuse "A new load balancer on k3s would take port 22 of every node. Set hypervisors.sshPort=2222, or confirm the port with hypervisors.sshPort=22."
 fi
 
+if [ -n "${PREFLIGHT_UNCHOSEN_TLS:-}" ] && ! is_there "$PREFLIGHT/installed"; then
+  refuse "$PREFLIGHT_UNCHOSEN_TLS"
+fi
+
 if [ "${PREFLIGHT_OPTIONS:-}" = --data-only ]; then
   preflight_with --data-only
   exit

@@ -15,6 +15,27 @@ ingress.enabled is true but ingress.hostname is empty: set the host name of the 
 {{- end }}
 {{- end -}}
 
+{{/* As YAML map: the message for the Ingress and for each route that may carry passwords in clear although no value says so. */}}
+{{- define "opennebula.unchosenTls" -}}
+{{- if and .Values.ingress.enabled (eq (toString .Values.ingress.tls.enabled) "") }}
+ingress: "ingress.tls.enabled is not set, so passwords would cross the network in clear. Set it to true, with ingress.tls.secretName or an issuer, or confirm plain HTTP with false."
+{{- end }}
+{{- range $name, $route := .Values.route }}
+{{- $hasAllListeners := false }}
+{{- range $route.parentRefs }}{{ if not (or .sectionName .port) }}{{ $hasAllListeners = true }}{{ end }}{{ end }}
+{{- if and $route.enabled $hasAllListeners (eq (include "opennebula.routeKind" (dict "name" $name "route" $route)) "HTTPRoute") }}
+{{ $name }}: "route.{{ $name }}.parentRefs names no listener, so the route would also use those of the Gateway that have no TLS. Name a listener with sectionName or port."
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Only a new Ingress or route must choose. Where the chart cannot see whether it is new, the preflight refuses a first installation. */}}
+{{- define "opennebula.checks.tlsChoice" -}}
+{{- range $name, $message := include "opennebula.unchosenTls" . | fromYaml }}
+{{ if include "opennebula.installed.mayLackTls" (dict "root" $ "name" $name) }}Warning: {{ end }}{{ $message }}
+{{- end }}
+{{- end -}}
+
 {{/* cert-manager needs TLS and a single issuer. */}}
 {{- define "opennebula.checks.ingressIssuer" -}}
 {{- with .Values.ingress.tls }}
@@ -22,7 +43,7 @@ ingress.enabled is true but ingress.hostname is empty: set the host name of the 
 ingress.tls.clusterIssuer is {{ quote .clusterIssuer }} and ingress.tls.issuer is {{ quote .issuer }}: cert-manager uses only one of them. Remove the other.
 {{- end }}
 {{- if and (or .clusterIssuer .issuer) (not .enabled) }}
-ingress.tls has an issuer, but ingress.tls.enabled is false. Set it to true.
+ingress.tls has an issuer, but ingress.tls.enabled is not true. Set it to true.
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -56,7 +77,7 @@ ingress.extraTls has the host {{ quote . }}, which is neither ingress.hostname n
 {{- end }}
 {{- end }}
 {{- if and $ingress.extraTls (not $ingress.tls.enabled) }}
-ingress.extraTls has certificates, but ingress.tls.enabled is false. Set it to true.
+ingress.extraTls has certificates, but ingress.tls.enabled is not true. Set it to true.
 {{- end }}
 {{- end -}}
 

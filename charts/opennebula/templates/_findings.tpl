@@ -38,6 +38,7 @@ A value with which a release has run must not block its upgrade, so a line can b
       "opennebula.checks.networks"
 
       "opennebula.checks.ingress"
+      "opennebula.checks.tlsChoice"
       "opennebula.checks.ingressIssuer"
       "opennebula.checks.ingressWeb"
       "opennebula.checks.ingressCertificates"

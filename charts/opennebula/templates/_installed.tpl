@@ -45,6 +45,20 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 {{- end -}}
 {{- end -}}
 
+{{/* Not empty if the release may have had this Ingress without TLS, or this route. Call with a dict: root, name (ingress, or a key of route). */}}
+{{- define "opennebula.installed.mayLackTls" -}}
+{{- $namespace := .root.Release.Namespace -}}
+{{- if not (include "opennebula.installed.isVisible" .root) }}true
+{{- else if and .root.Release.IsInstall (not (include "opennebula.installed.hasNoDoubts" .root)) }}true
+{{- else if eq .name "ingress" -}}
+{{- range include "opennebula.ingresses" .root | fromJsonArray -}}
+{{- with lookup "networking.k8s.io/v1" "Ingress" $namespace .name }}{{ if not .spec.tls }}true{{ end }}{{ end -}}
+{{- end -}}
+{{- else if .root.Capabilities.APIVersions.Has "gateway.networking.k8s.io/v1" -}}
+{{- if lookup "gateway.networking.k8s.io/v1" "HTTPRoute" $namespace (printf "%s-%s" (include "opennebula.fullname" .root) .name) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 Words for what this upgrade changes in the workload (_workload.tpl), and for each doubt about that. "declaration" is the value cloud.
 Helm stores the rendered hooks for later rollbacks, so nothing that a rollback runs may depend on them.

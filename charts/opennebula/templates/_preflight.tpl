@@ -233,6 +233,11 @@ Kubernetes {{ $version }} never replaces a StatefulSet's pod that is not ready, 
 {{- if and (contains "k3s" .Capabilities.KubeVersion.Version) (include "opennebula.preflight.balancers" .) }}
 - {name: PREFLIGHT_TAKES_PORT_22, value: "yes"}
 {{- end }}
+{{- with include "opennebula.unchosenTls" . | fromYaml }}
+{{- if not (or $.Values.restore.snapshot (include "opennebula.installed.isVisible" $)) }}
+- {name: PREFLIGHT_UNCHOSEN_TLS, value: {{ values . | sortAlpha | join "\n" | toJson }}}
+{{- end }}
+{{- end }}
 {{- if eq (include "opennebula.preflight.scope" .) "data" }}
 - {name: PREFLIGHT_OPTIONS, value: --data-only}
 {{- else if .Values.mariadbOperator.enabled }}

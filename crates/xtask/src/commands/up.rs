@@ -65,7 +65,12 @@ fn install(repo: &Repo, cluster: &Access) -> Result<()> {
         .arg(repo.root.join("charts/opennebula"))
         .arg("--values")
         .arg(repo.root.join(VALUES))
-        .args(["--set", "ingress.enabled=true", "--set", &ingress])
+        .args([
+            "--set",
+            "ingress.enabled=true,ingress.tls.enabled=false",
+            "--set",
+            &ingress,
+        ])
         .args(["--set-string", &format!("image.tag={}", cluster.tag)])
         .args(["--set", "image.pullPolicy=Never"])
         .args(["--set-string", &packages::value(&cluster.origin)])

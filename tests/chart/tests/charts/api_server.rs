@@ -10,6 +10,7 @@ use support::http;
 use crate::{HELMS, RELEASE};
 
 pub(crate) const K3S: &str = "v1.34.3+k3s1";
+pub(crate) const GATEWAY_API: &str = "gateway.networking.k8s.io/v1";
 
 /// For each Helm, the chart's refusal of the values in a namespace with these objects.
 pub(crate) fn refusals(installed: &[Value], values: &Value) -> Vec<Option<String>> {
@@ -46,7 +47,7 @@ pub(crate) fn refusals(installed: &[Value], values: &Value) -> Vec<Option<String
 }
 
 fn answer(path: &str, installed: &[Value]) -> Option<Value> {
-    let plural = |kind: &str| format!("{}s", kind.to_lowercase());
+    let plural = |kind: &str| format!("{}s", kind.to_lowercase()).replace("sss", "sses");
     let resources = |version: &str, kinds: &[&str]| {
         let all = kinds
             .iter()
@@ -61,7 +62,13 @@ fn answer(path: &str, installed: &[Value]) -> Option<Value> {
     };
     match path.split('/').skip(1).collect::<Vec<_>>()[..] {
         ["version"] => Some(json!({"gitVersion": K3S, "major": "1", "minor": "34"})),
-        ["api" | "apis"] => Some(json!({})),
+        ["api"] => Some(json!({})),
+        ["apis"] => {
+            let version = json!({"groupVersion": GATEWAY_API, "version": "v1"});
+            Some(json!({"groups": [{"name": "gateway.networking.k8s.io", "versions": [version]}]}))
+        }
+        ["apis", "gateway.networking.k8s.io", "v1"] => Some(resources(GATEWAY_API, &["HTTPRoute"])),
+        ["apis", "networking.k8s.io", "v1"] => Some(resources("networking.k8s.io/v1", &["Ingress"])),
         ["api", "v1"] => Some(resources(
             "v1",
             &["ConfigMap", "PersistentVolumeClaim", "Secret", "Service"],

@@ -7,7 +7,7 @@ use std::process::Command;
 use chart_tests::helm;
 use serde_json::json;
 
-use crate::api_server::{K3S, refusals};
+use crate::api_server::{GATEWAY_API, K3S, refusals};
 use crate::{HELMS, RELEASE, find, named, render, settings, warnings, yaml};
 
 /// `released` has the files of `examples` and of the chart's `ci`, each under the first release that had its values.
@@ -131,4 +131,68 @@ fn the_preflight_refuses_port_22_of_k3s_before_a_first_installation() {
     script.env("PREFLIGHT_TAKES_PORT_22", "yes");
     let error = support::process::run(&mut script).unwrap_err();
     assert!(format!("{error:#}").contains("sshPort=2222"), "{error:#}");
+}
+
+#[test]
+fn only_a_new_ingress_or_route_must_choose_tls() {
+    let ingress = |spec| json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": RELEASE}, "spec": spec});
+    let route =
+        json!({"apiVersion": GATEWAY_API, "kind": "HTTPRoute", "metadata": {"name": "opennebula-api"}});
+    let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "kept"}});
+    let with_parent = |parent| json!({"route": {"api": {"enabled": true, "parentRefs": [parent]}}});
+    let unchosen = json!({"ingress": {"enabled": true}});
+    let kept = json!({"ingress": {"enabled": true}, "persistence": {"existingClaim": "kept"}});
+    for (installed, values, advice) in [
+        (None, unchosen.clone(), Some("ingress.tls.enabled is not set")),
+        (
+            None,
+            json!({"ingress": {"enabled": true, "tls": {"enabled": false}}}),
+            None,
+        ),
+        (Some(ingress(json!({}))), unchosen.clone(), None),
+        (
+            Some(ingress(json!({"tls": [{}]}))),
+            unchosen,
+            Some("ingress.tls.enabled is not set"),
+        ),
+        (Some(claim), kept, None),
+        (None, with_parent(json!({"name": "g"})), Some("sectionName")),
+        (
+            None,
+            with_parent(json!({"name": "g", "sectionName": "https"})),
+            None,
+        ),
+        (Some(route), with_parent(json!({"name": "g"})), None),
+    ] {
+        for refusal in refusals(installed.as_slice(), &values) {
+            let has_advice = refusal
+                .as_ref()
+                .map(|text| advice.is_some_and(|words| text.contains(words)));
+            assert_eq!(
+                has_advice,
+                advice.map(|_| true),
+                "{installed:?}, {values}: {refusal:?}"
+            );
+        }
+    }
+}
+
+/// Argo CD renders without the cluster.
+#[test]
+fn the_preflight_refuses_an_ingress_without_a_choice_before_a_first_installation() {
+    const VARIABLE: &str = "PREFLIGHT_UNCHOSEN_TLS";
+    let objects = render(&json!({"ingress": {"enabled": true}}));
+    let job = find(&objects, "Job", "opennebula-preflight").pod().unwrap();
+    let message = named(&job["containers"][0]["env"], VARIABLE)["value"]
+        .as_str()
+        .unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    // The test has no onepod, so the script fails at its call if it refuses nothing before.
+    let failure = || {
+        let result = support::process::run(preflight(folder.path()).env(VARIABLE, message));
+        format!("{:#}", result.unwrap_err())
+    };
+    assert!(failure().contains("confirm plain HTTP"), "{}", failure());
+    fs::write(folder.path().join("installed"), "").unwrap();
+    assert!(failure().contains("/usr/local/bin/onepod"), "{}", failure());
 }

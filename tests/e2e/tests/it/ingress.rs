@@ -42,7 +42,7 @@ const WEBSOCKET: [(&str, &str); 4] = [
 
 #[scenario]
 fn access_from_outside(release: &mut Release) -> Result<()> {
-    let ingress = json!({"ingress": {"enabled": true, "hostname": HOSTNAME}});
+    let ingress = json!({"ingress": {"enabled": true, "hostname": HOSTNAME, "tls": {"enabled": false}}});
     release.step("install with an Ingress", |release| release.install(&ingress))?;
     release.step("FireEdge by host name", fireedge)?;
     let certificate = Certificate::create()?;

@@ -31,7 +31,7 @@ fn long_uploads() -> Result<()> {
     scenario(long_uploads, |release| {
         release.step("install with a small volume for uploads", |release| {
             release.install(&json!({
-                "ingress": {"enabled": true, "hostname": HOSTNAME},
+                "ingress": {"enabled": true, "hostname": HOSTNAME, "tls": {"enabled": false}},
                 "uploads": {"maxSize": "100Mi", "volume": {"emptyDir": {"medium": "Memory", "sizeLimit": "120Mi"}}},
             }))?;
             wait_for_page(release.ingress, HOSTNAME)

@@ -7,9 +7,9 @@ an exact path:
   values: {ingress: {enabled: true, pathType: Exact}}
   warned: ['ingress.pathType is "Exact"']
 a wildcard path:
-  values: {ingress: {enabled: true, path: /*, pathType: ImplementationSpecific}}
+  values: {ingress: {enabled: true, tls: {enabled: true}, path: /*, pathType: ImplementationSpecific}}
 the path of FireEdge:
-  values: {ingress: {enabled: true, path: /fireedge}}
+  values: {ingress: {enabled: true, tls: {enabled: true}, path: /fireedge}}
 a repeated host:
   values: {ingress: {enabled: true, hostname: a.example.org, extraHosts: [a.example.org]}}
   refused: [ingress.extraHosts contains a duplicate]
@@ -38,9 +38,9 @@ a wildcard inside of a host:
   values: {ingress: {enabled: true, hostname: one.*.org}}
   refused: ['ingress.hostname is "one.*.org"']
 a wildcard at the start of a host:
-  values: {ingress: {enabled: true, hostname: "*.example.org", api: {hostname: api.example.org}}}
+  values: {ingress: {enabled: true, tls: {enabled: true}, hostname: "*.example.org", api: {hostname: api.example.org}}}
 a host in Punycode:
-  values: {ingress: {enabled: true, extraHosts: [xn--wlke-5qa.example.org]}}
+  values: {ingress: {enabled: true, tls: {enabled: true}, extraHosts: [xn--wlke-5qa.example.org]}}
 a certificate for an unknown host:
   values: {ingress: {enabled: true, tls: {enabled: true}, extraTls: [{hosts: [b.example.org], secretName: b}]}}
   refused: ['ingress.extraTls has the host "b.example.org"']
@@ -51,7 +51,7 @@ the API and OneFlow on one separate host:
   values: {ingress: {enabled: true, api: {hostname: a.org}, oneflow: {hostname: a.org}}}
   refused: ['ingress.oneflow.hostname is "a.org", like ingress.api.hostname']
 the API and OneFlow on the host of the web interface:
-  values: {ingress: {enabled: true, api: {hostname: opennebula.local}, oneflow: {hostname: opennebula.local}}}
+  values: {ingress: {enabled: true, tls: {enabled: true}, api: {hostname: opennebula.local}, oneflow: {hostname: opennebula.local}}}
 a second certificate for a shared host:
   values: {ingress: {enabled: true, api: {hostname: opennebula.local, secretName: x}}}
   refused: [ingress.api has secretName, whose Ingress it shares]
@@ -68,13 +68,13 @@ an Ingress for a disabled web interface:
   values: {fireedge: {enabled: false}, ingress: {enabled: true}}
   refused: [fireedge.enabled is false, ingress.api.hostname]
 an Ingress for the API alone:
-  values: {fireedge: {enabled: false}, ingress: {enabled: true, api: {hostname: opennebula.local}}}
+  values: {fireedge: {enabled: false}, ingress: {enabled: true, tls: {enabled: true}, api: {hostname: opennebula.local}}}
 two issuers:
   values: {ingress: {enabled: true, tls: {enabled: true, clusterIssuer: a, issuer: b}}}
   refused: [uses only one of them]
 an issuer without TLS:
   values: {ingress: {enabled: true, tls: {clusterIssuer: a}}}
-  refused: [ingress.tls.enabled is false]
+  refused: [ingress.tls.enabled is not true]
 a route with a path that FireEdge does not serve:
   values: {route: {fireedge: {enabled: true, parentRefs: [{name: g}], matches: [{path: {type: PathPrefix, value: /one}}]}}}
   warned: ['route.fireedge.matches has the path "/one"']
@@ -82,9 +82,9 @@ a route with a prefix for OneFlow:
   values: {route: {oneflow: {enabled: true, parentRefs: [{name: g}], matches: [{path: {type: PathPrefix, value: /flow}}]}}}
   warned: ['route.oneflow.matches has the path "/flow"', URLRewrite]
 a route that rewrites the prefix for OneFlow:
-  values: {route: {oneflow: {enabled: true, parentRefs: [{name: g}], matches: [{path: {value: /flow}}], filters: [{type: URLRewrite}]}}}
+  values: {route: {oneflow: {enabled: true, parentRefs: [{name: g, port: 443}], matches: [{path: {value: /flow}}], filters: [{type: URLRewrite}]}}}
 a route for the API by path or header:
-  values: {route: {api: {enabled: true, parentRefs: [{name: g}], matches: [{path: {value: /RPC2}}, {headers: [{name: a, value: b}]}]}}}
+  values: {route: {api: {enabled: true, parentRefs: [{name: g, port: 443}], matches: [{path: {value: /RPC2}}, {headers: [{name: a, value: b}]}]}}}
 a route without a Gateway:
   values: {route: {fireedge: {enabled: true}}}
   refused: [route.fireedge.parentRefs is empty]

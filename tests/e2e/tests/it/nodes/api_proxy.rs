@@ -37,7 +37,7 @@ fn series_of_proxied_upgrades() -> Result<()> {
         release.values = values(UPGRADES_API);
         release.step("install without the proxy", |release| {
             release.install(&json!({"ingress": {
-                "enabled": true, "hostname": "api-proxy.test",
+                "enabled": true, "hostname": "api-proxy.test", "tls": {"enabled": false},
                 "oneflow": {"hostname": ONEFLOW_HOST}, "onegate": {"hostname": ONEGATE_HOST},
             }}))
         })?;
