@@ -22,15 +22,12 @@
     - {from: [FrontEnd], to: [NameServer, NameCache], udp: [53]} # DNS
     - {from: [FrontEnd], to: [NameServer], tcp: [53]} # DNS, long answers
     - {from: [FrontEnd], to: [Database], tcp: [3306]} # the database
-    - {from: [FrontEnd], to: [Hypervisor, Hypervisor6], tcp: [22]} # drivers
-    - {from: [FrontEnd], to: [Hypervisor], tcp: [5900]} # consoles: VNC and SPICE, the first port
-    - {from: [FrontEnd], to: [Hypervisor], tcp: [65535]} # consoles: the last port that a VM may ask for
+    - {from: [FrontEnd], to: [Hypervisor, Hypervisor6], tcp: [22]} # drivers, and the tunnels of VNC consoles
     - {from: [FrontEnd], to: [Vm], tcp: [22]} # consoles: ssh to a VM
     - {from: [FrontEnd], to: [Vm], tcp: [3389]} # consoles: RDP to a VM
     - {from: [FrontEnd], to: [Website], tcp: [443]} # marketplaces, S3, storage systems
     - {from: [FrontEnd], to: [Website], tcp: [80]} # images by http
     - {from: [FrontEnd], to: [Website6], tcp: [443]} # marketplaces, S3
-    - {from: [FrontEnd], to: [ApiServer], tcp: [6443]} # not needed, but in the range of consoles: list your hypervisors' networks to close it
     - {from: [SecretsJob, Preflight, Verify], to: [ApiServer], tcp: [443, 6443, 8443, 16443]} # they have Roles; the API's Service, and the usual ports behind it
     - {from: [SecretsJob, Preflight], to: [NameServer], tcp: [53], udp: [53]} # the API may be given by name
     - {from: [Trial], to: [NameServer], tcp: [53], udp: [53]} # services resolve names at their start
@@ -52,16 +49,17 @@
     - {from: [Database], to: [FrontEnd], tcp: [2633]} # the database opens no connections
     - {from: [FrontEnd, Quiesce, Preflight], to: [OtherDatabase], tcp: [3306]} # a database of another release
     - {from: [FrontEnd], to: [Neighbour], tcp: [5432]} # the release's database is the only one
-    - {from: [FrontEnd], to: [ApiServer], tcp: [2379]} # etcd is not in the range of consoles
+    - {from: [FrontEnd], to: [ApiServer], tcp: [2379, 6443, 10250]} # etcd, the Kubernetes API and the kubelet
     - {from: [FrontEnd], to: [Website], tcp: [25]} # no rule for mail
     - {from: [FrontEnd], to: [Website], udp: [443]} # HTTP over TCP only
     - {from: [FrontEnd], to: [Hypervisor], tcp: [16]} # ssh and consoles only
-    - {from: [FrontEnd], to: [Hypervisor], tcp: [5899]} # below the range of consoles
+    - {from: [FrontEnd], to: [Hypervisor], tcp: [5900, 65535]} # VNC consoles go through ssh
+    - {from: [FrontEnd], to: [Prometheus], tcp: [9090]} # a service of another namespace
     - {from: [FrontEnd], to: [Database], tcp: [9104]} # only Prometheus reads metrics
     - {from: [FrontEnd], to: [AzureHost], tcp: [32526, 80]} # would give away the node's credentials
     - {from: [FrontEnd], to: [Metadata, MetadataAlibaba, Metadata6Aws, Metadata6Google, LinkLocal6], tcp: [80]} # would give away the node's credentials
     # the rule for consoles does not allow it either
-    - {from: [FrontEnd], to: [Metadata, AzureHost, MetadataAlibaba, Metadata6Aws, Metadata6Google, LinkLocal6], tcp: [8080]}
+    - {from: [FrontEnd], to: [Metadata, AzureHost, MetadataAlibaba, Metadata6Aws, Metadata6Google, LinkLocal6], tcp: [3389]}
     - {from: [Neighbour, OtherDatabase, IngressController, Hypervisor, SecretsJob, Verify], to: [Database], tcp: [3306]} # only for the front-end
     - {from: [OtherFrontEnd], to: [Database], tcp: [3306]} # only for the front-end of the same release
     - {from: [Neighbour], to: [Database], tcp: [9104]} # metrics are disabled
@@ -104,7 +102,6 @@
     - {from: [Preflight], to: [FrontEnd], tcp: [8080]} # the preflight is always allowed to read them
     - {from: [OwnNode], to: [FrontEnd], tcp: [8080]} # kubelet's probes
     - {from: [FrontEnd], to: [Hypervisor], tcp: [22]} # drivers
-    - {from: [FrontEnd], to: [Hypervisor], tcp: [5900]} # consoles: VNC
     - {from: [FrontEnd], to: [Hypervisor], tcp: [3389]} # RDP through a hypervisor
     - {from: [FrontEnd], to: [Website], tcp: [443, 80]} # listed
   refused:
@@ -203,7 +200,7 @@
     - {from: [FrontEnd], to: [ExternalDatabase], tcp: [3128]} # the proxy has this address here
     - {from: [FrontEnd], to: [Hypervisor], tcp: [2200, 22]} # ssh: the configured port, and 22 for other hosts
     - {from: [FrontEnd], to: [Hypervisor], tcp: [3389]} # consoles
-    - {from: [FrontEnd], to: [Hypervisor6], tcp: [5900]} # consoles
+    - {from: [FrontEnd], to: [Hypervisor6], tcp: [3389]} # consoles
   refused:
     - {from: [FrontEnd], to: [OtherZone], tcp: [25]} # another port
     - {from: [FrontEnd], to: [Directory], tcp: [389]} # another port
@@ -353,6 +350,14 @@
     - {from: [Drill], to: [Database], tcp: [3306]} # it has a database of its own
     - {from: [Neighbour], to: [Drill], tcp: [2633]} # its oned is for nobody else
 
+- title: Only the policy of the database
+  values:
+    networkPolicy: {enabled: false}
+  passes:
+    - {from: [FrontEnd], to: [Database], tcp: [3306]} # the database
+  refused:
+    - {from: [FrontEnd], to: [Database], tcp: [9104]} # only the database's port
+
 - title: A rehearsal without backups
   values:
     upgrade: {rehearse: true}
@@ -413,7 +418,6 @@
     - {from: [Client], to: [FrontEnd], tcp: [2616, 2474, 5030]} # disabled
     - {from: [Verify], to: [FrontEnd], tcp: [2222]} # only the ports for clients
     - {from: [Verify], to: [OtherFrontEnd], tcp: [2633]} # only the front-end of the same release
-    - {from: [FrontEnd], to: [Hypervisor], tcp: [5900]} # consoles need the web interface
     - {from: [FrontEnd], to: [Vm], tcp: [3389]} # consoles need the web interface
     # the rule for drivers does not allow it either
     - {from: [FrontEnd], to: [Metadata, AzureHost, MetadataAlibaba, Metadata6Aws, Metadata6Google, LinkLocal6], tcp: [22]}

@@ -188,7 +188,7 @@ out, which a drill's oned must not reach. Call with a dict: root, host.
 {{/* The rule for connections to networkPolicy.hypervisors. */}}
 {{- define "opennebula.egress.hypervisors" -}}
 {{- with .Values.networkPolicy.hypervisors }}
-# Hypervisors, and VMs that the web interface shows: ssh, RDP, VNC and SPICE.
+# ssh to hypervisors, which also carries VNC, and the ssh and RDP consoles of VMs.
 - to:
     {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
   ports:
@@ -198,9 +198,6 @@ out, which a drill's oned must not reach. Call with a dict: root, host.
     {{- end }}
     {{- if $.Values.fireedge.enabled }}
     - port: 3389
-      protocol: TCP
-    - port: 5900
-      endPort: 65535
       protocol: TCP
     {{- end }}
 {{- end }}

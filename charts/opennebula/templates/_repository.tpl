@@ -87,7 +87,7 @@ ports: further ones on the web.
 {{- if not (hasPrefix "/" .Values.backup.repository) }}
 {{- $port := include "opennebula.backup.port" . | int }}
 {{- if $port }}
-{{- $isOfHosts := or (eq $port 22) (and .Values.fireedge.enabled (or (eq $port 3389) (ge $port 5900))) }}
+{{- $isOfHosts := or (eq $port 22) (and .Values.fireedge.enabled (eq $port 3389)) }}
 {{- with concat .Values.networkPolicy.web (ternary .Values.networkPolicy.hypervisors list $isOfHosts) | uniq }}
 - to:
     {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
