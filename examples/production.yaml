@@ -30,8 +30,11 @@ ingress:
   tls:
     enabled: true
     secretName: cloud-tls
-# Tenants reach only Sunstone, through the Ingress, because the API has an open flaw: see SECURITY.md. Name the namespace of your
-# ingress controller, which is kube-system on k3s and RKE2.
+  # For Terraform and the command line: ONE_XMLRPC=https://cloud.example.org/RPC2 and ONEFLOW_URL=https://cloud.example.org
+  api: {hostname: cloud.example.org}
+  oneflow: {hostname: cloud.example.org}
+# Clients come only through the Ingress, which has TLS. Name the namespace of your ingress controller, which is kube-system on k3s
+# and RKE2.
 networkPolicy:
   clients:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: traefik}}

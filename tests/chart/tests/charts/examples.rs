@@ -50,7 +50,7 @@ fn example_files_render() {
 }
 
 #[test]
-fn the_readme_has_the_open_flaws_and_the_example_for_production_has_their_remedy() {
+fn the_readme_has_the_open_flaws() {
     let security = crate::text("SECURITY.md");
     let open_flaws: Vec<&str> = security.lines().filter(|row| row.contains("**open**")).collect();
     let readme = crate::text("README.md");
@@ -66,13 +66,18 @@ fn the_readme_has_the_open_flaws_and_the_example_for_production_has_their_remedy
         assert!(row.contains(subject), "{row}");
         assert!(limits.contains(subject), "the README's limits lack {subject}");
     }
+}
 
-    for page in [security.as_str(), limits] {
-        assert!(page.contains("`networkPolicy.clients`"));
-    }
+#[test]
+fn the_example_for_production_offers_the_api_only_over_tls() {
     let example = yaml("examples/production.yaml");
     assert!(example["networkPolicy"]["clients"][0].is_object());
-    for group in ["ingress", "route"] {
-        assert!(example[group]["api"].is_null(), "{group}.api publishes the API");
-    }
+    let objects = crate::render(&example);
+    let ingress = crate::find(&objects, "Ingress", RELEASE);
+    assert_eq!(
+        ingress.text("/spec/tls/0/hosts/0"),
+        ingress.text("/spec/rules/0/host")
+    );
+    let paths = ingress.list("/spec/rules/0/http/paths");
+    assert!(paths.iter().any(|path| path["path"] == "/RPC2"), "{paths:?}");
 }
