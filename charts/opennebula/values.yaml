@@ -207,6 +207,11 @@ proxy:
   # @schema strings
   exclude: []
 
+# Servers with private addresses from which tenants may import images: host names as in the URL, addresses or networks, such as
+# [mirror.images.svc, 10.0.8.0/24]. The NetworkPolicy opens the addresses, and the namespace of a Service.
+# @schema {"items": {"type": "string", "pattern": "^([-A-Za-z0-9._]+|[0-9.]+/[0-9]{1,2}|([0-9A-Fa-f]*:){2}[0-9A-Fa-f:.]*(/[0-9]{1,3})?)$"}}
+imageMirrors: []
+
 # Additional CA certificates, in PEM format. All programs of the pod trust them, in addition to those of the image.
 # @schema keyRefs
 extraCAs: []

@@ -358,6 +358,17 @@
   refused:
     - {from: [FrontEnd], to: [Database], tcp: [9104]} # only the database's port
 
+- title: Mirrors of images
+  values:
+    networkPolicy: {web: [], hypervisors: []}
+    imageMirrors: [mirror.monitoring.svc, 203.0.113.0/24, "2001:db8:3::80", images.example.org]
+  passes:
+    - {from: [FrontEnd], to: [Prometheus], tcp: [8080]} # the namespace of the Service
+    - {from: [FrontEnd], to: [Website, Website6], tcp: [8080]} # the network, and the address
+  refused:
+    - {from: [FrontEnd], to: [IngressController, OtherWebsite], tcp: [8080]} # another namespace, and another address
+    - {from: [FrontEnd], to: [Prometheus, Website, Website6], udp: [8080]} # TCP only
+
 - title: A rehearsal without backups
   values:
     upgrade: {rehearse: true}

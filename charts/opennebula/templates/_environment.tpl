@@ -66,6 +66,9 @@ ONEPOD_PURGE_SCHEDULE: {{ .schedule | quote }}
 {{- with .Values.hypervisors.drivers }}
 OPENNEBULA_HYPERVISOR_DRIVERS: {{ join "," . | quote }}
 {{- end }}
+{{- with .Values.imageMirrors }}
+ONEPOD_IMAGE_MIRRORS: {{ join "," . | quote }}
+{{- end }}
 {{- with .Values.fencing.silenceSeconds }}
 ONEPOD_FENCING_SILENCE: {{ . | int | quote }}
 {{- end }}

@@ -231,6 +231,21 @@ out, which a drill's oned must not reach. Call with a dict: root, host.
 {{- end }}
 {{- end -}}
 
+{{/* The rules for imageMirrors, whose entries have no port. A host name that cannot be a Service is left to networkPolicy.web. */}}
+{{- define "opennebula.egress.imageMirrors" -}}
+{{- range .Values.imageMirrors }}
+{{- if regexMatch ":|^[0-9./]+$" . }}
+{{- $block := ternary . (printf "%s/%d" . (ternary 128 32 (contains ":" .))) (contains "/" .) }}
+- to:
+    {{- include "opennebula.peersWithoutMetadata" (list $block) | trim | nindent 4 }}
+  ports:
+    - protocol: TCP
+{{- else }}
+{{- with include "opennebula.egress.service" (dict "root" $ "host" .) }}{{ nindent 0 . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* The rules for the other zones' API. Without peers, port 2633 has no ipBlock: some network plugins do not include pods in 0.0.0.0/0. */}}
 {{- define "opennebula.egress.zones" -}}
 {{- $outside := include "opennebula.peersWithoutMetadata" (list "0.0.0.0/0" "::/0") | fromYamlArray -}}

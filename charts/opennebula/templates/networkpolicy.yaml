@@ -92,6 +92,10 @@ spec:
           protocol: UDP
     {{- end }}
     {{- include "opennebula.egress.web" $ | trim | nindent 4 }}
+    {{- with include "opennebula.egress.imageMirrors" $ | trim }}
+    # Mirrors of images
+    {{- nindent 4 . }}
+    {{- end }}
     {{- with include "opennebula.egress.repositoryService" $ }}
     # The repository for backups, if it is a Service
     {{- nindent 4 . }}

@@ -504,7 +504,7 @@ pub(crate) const TABLE: &[Setting] = &[
     },
     Setting {
         name: "ONEPOD_IMAGE_MIRRORS",
-        helm_values: &[],
+        helm_values: &["imageMirrors"],
         default: "none",
         description: "Host names and networks, separated by commas, from which tenants may download images although they have no public address.",
         form: Form::Plain,

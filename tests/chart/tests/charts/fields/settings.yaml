@@ -142,6 +142,12 @@ Overrides are mounted as a file:
       StatefulSet/opennebula:
         lacks: {/spec/template/spec/containers/0/env: ['"ONEPOD_CONFIG"']}
 
+Mirrors of images reach onepod:
+  - values: {imageMirrors: [mirror.images.svc, 10.0.8.0/24]}
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/ONEPOD_IMAGE_MIRRORS: "mirror.images.svc,10.0.8.0/24"}
+
 Changes of lists reach onepod:
   - values:
       config: &lists
