@@ -3,8 +3,6 @@
 //! Every connection is accepted at once, answered once and closed. At the limit, the client address with the most connections
 //! loses its oldest ones: a client that opens thousands of connections shuts out itself, not the kubelet.
 
-use std::cmp::Reverse;
-use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,11 +12,10 @@ use axum::Router;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use onepod_os::connections::{ACCEPT_ERROR_PAUSE, OpenConnections};
 use rustix::net::sockopt::set_socket_linger;
-use rustix::process::{Resource, getrlimit};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 
 use super::{ProbePath, STANDBY_OK, Sources};
@@ -38,8 +35,8 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 /// In bytes.
 const MAX_REQUEST_SIZE: usize = 16 * 1024;
 
-/// Pause after a failed accept, so that a lack of file descriptors does not cause a busy loop.
-const ACCEPT_ERROR_PAUSE: Duration = Duration::from_millis(10);
+/// Probes take at most half of this process's file descriptors.
+const DESCRIPTOR_SHARE: u64 = 2;
 
 #[derive(Debug)]
 pub(super) struct Connections {
@@ -60,7 +57,7 @@ impl Connections {
     /// Serves until it is dropped.
     pub(super) async fn serve(self, listener: TcpListener) {
         let connections = Arc::new(self);
-        let mut open = OpenConnections::new(max_probe_connections());
+        let mut open = OpenConnections::within_descriptors(MAX_PROBE_CONNECTIONS, DESCRIPTOR_SHARE);
         loop {
             match listener.accept().await {
                 Ok((stream, peer)) => {
@@ -74,7 +71,7 @@ impl Connections {
                 }
                 Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
                 Err(_) => {
-                    open.reduce_to(open.count / 2);
+                    open.halve();
                     sleep(ACCEPT_ERROR_PAUSE).await;
                 }
             }
@@ -150,73 +147,8 @@ fn probe_path(start: &[u8]) -> Option<ProbePath> {
     })
 }
 
-/// Keeps half of this process's file descriptors for its other work.
-fn max_probe_connections() -> usize {
-    let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    usize::try_from(descriptors / 2).map_or(MAX_PROBE_CONNECTIONS, |most| {
-        most.clamp(64, MAX_PROBE_CONNECTIONS)
-    })
-}
-
-/// Open connections by client address.
-#[derive(Debug)]
-struct OpenConnections {
-    limit: usize,
-    /// Oldest first, each with its sequence number.
-    by_address: HashMap<IpAddr, VecDeque<(u64, AbortHandle)>>,
-    count: usize,
-    accepted: u64,
-}
-
-impl OpenConnections {
-    fn new(limit: usize) -> Self {
-        Self {
-            limit,
-            by_address: HashMap::new(),
-            count: 0,
-            accepted: 0,
-        }
-    }
-
-    /// Adds a connection, and closes others first when the limit is reached.
-    fn add(&mut self, from: IpAddr, connection: AbortHandle) {
-        if self.count >= self.limit {
-            // Closing an eighth at once is cheaper than searching for each new connection.
-            self.reduce_to(self.limit - self.limit / 8);
-        }
-        self.accepted += 1;
-        self.count += 1;
-        self.by_address
-            .entry(from)
-            .or_default()
-            .push_back((self.accepted, connection));
-    }
-
-    /// Forgets closed connections, then closes open ones until at most `most` are left.
-    fn reduce_to(&mut self, most: usize) {
-        self.by_address.retain(|_, connections| {
-            connections.retain(|(_, connection)| !connection.is_finished());
-            !connections.is_empty()
-        });
-        self.count = self.by_address.values().map(VecDeque::len).sum();
-        while self.count > most {
-            let largest = self.by_address.values_mut().max_by_key(|connections| {
-                let oldest = connections.front().map(|(number, _)| *number);
-                (connections.len(), Reverse(oldest))
-            });
-            let Some((_, oldest)) = largest.and_then(VecDeque::pop_front) else {
-                return;
-            };
-            oldest.abort();
-            self.count -= 1;
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use std::future::pending;
-
     use super::*;
 
     #[test]
@@ -233,26 +165,5 @@ mod tests {
         ] {
             assert_eq!(probe_path(start), probe, "{start:?}");
         }
-    }
-
-    #[tokio::test]
-    async fn closes_the_oldest_connection_of_the_busiest_address() {
-        let address = |last| IpAddr::from([10, 0, 0, last]);
-        let connection = || tokio::spawn(pending::<()>());
-        let mut open = OpenConnections::new(16);
-        let kubelet = connection();
-        open.add(address(1), kubelet.abort_handle());
-        let flood: Vec<_> = (0..100).map(|_| connection()).collect();
-        for one in &flood {
-            open.add(address(2), one.abort_handle());
-        }
-        assert!(open.count <= 16, "{}", open.count);
-        let oldest = flood.into_iter().next().unwrap();
-        assert!(oldest.await.unwrap_err().is_cancelled());
-        assert!(!kubelet.is_finished());
-        kubelet.abort();
-        assert!(kubelet.await.is_err());
-        open.reduce_to(16);
-        assert!(!open.by_address.contains_key(&address(1)));
     }
 }

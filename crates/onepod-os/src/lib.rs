@@ -7,6 +7,7 @@
 )]
 
 mod compat;
+pub mod connections;
 pub mod elsewhere;
 pub mod error;
 pub mod files;
