@@ -33,4 +33,4 @@ pub use objects::{Object, Pool};
 pub use one_objects::xml::Element;
 pub use tls::TlsError;
 pub use transport::TransportError;
-pub use wire::Argument;
+pub use wire::{Answer, Argument, Call, Unreadable, Value};

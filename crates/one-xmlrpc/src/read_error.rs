@@ -35,7 +35,7 @@ pub(crate) enum ReadError {
     InvalidField(String, String),
     #[error("an <{0}> that is not a whole number")]
     InvalidInteger(String),
-    #[error("a value of the type <{0}>, which oned does not send")]
+    #[error("a value of the unknown type <{0}>")]
     UnknownType(String),
 }
 

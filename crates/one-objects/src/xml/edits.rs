@@ -30,9 +30,14 @@ impl Edits {
     /// Puts XML in the place of a child, or else appends it.
     pub fn replace(&mut self, parent: Node<'_>, name: &str, xml: String) {
         match parent.find(name) {
-            Some(child) => self.replacements.push((child.range(), xml)),
+            Some(child) => self.swap(child, xml),
             None => self.append(parent, xml),
         }
+    }
+
+    /// Puts XML in the place of this element.
+    pub fn swap(&mut self, node: Node<'_>, xml: String) {
+        self.replacements.push((node.range(), xml));
     }
 
     /// Adds XML before the children.
@@ -48,7 +53,7 @@ impl Edits {
     /// Removes these elements.
     pub fn remove<'a>(&mut self, nodes: impl IntoIterator<Item = Node<'a>>) {
         for node in nodes {
-            self.replacements.push((node.range(), String::new()));
+            self.swap(node, String::new());
         }
     }
 
