@@ -2,12 +2,10 @@
 
 require_relative 'api'
 
-# A backup job has only the machines that its owner may manage, by their permissions or by a rule of the ACL.
+# A backup job backs up only the machines that its owner may still manage, by their permissions or by a rule of the ACL.
 class OnepodBackupJob
   NO_JOB = '-'
   ADMINISTRATORS = '0'
-  HIGHEST_ID = (2**31) - 1
-  MERGE = 1
 
   # Raises an OnepodRefusal. `id` is the word of the backup's command, which oned takes from the machine.
   def self.check_backup(id, machine_id, config)
@@ -38,22 +36,11 @@ class OnepodBackupJob
     @job.get_elements('OUTDATED_VMS/ID | BACKING_UP_VMS/ID').map(&:text).include?(machine_id.to_s)
   end
 
-  # Anybody's next machine can get an id that is not in use yet.
   def may_have?(machine_id)
     return true if groups.include?(ADMINISTRATORS)
 
-    machine = OnepodApi.info('vm', machine_id) if machine_id.to_i <= HIGHEST_ID
+    machine = OnepodApi.info('vm', machine_id)
     !machine.nil? && may_manage?(machine)
-  end
-
-  # Takes the other machines out of the job, and names them in its ERROR.
-  def remove_foreign_machines
-    own, foreign = @job.text('TEMPLATE/BACKUP_VMS').to_s.scan(/\d+/).partition { |machine_id| may_have?(machine_id) }
-    return if foreign.empty?
-
-    OnepodApi.call('one.backupjob.unlock', Integer(id)) if @job.elements['LOCK']
-    error = "Removed VM #{foreign.join(', ')}, which the owner of this job may not manage."
-    OnepodApi.call('one.backupjob.update', Integer(id), %(BACKUP_VMS="#{own.join(',')}" ERROR="#{error}"), MERGE)
   end
 
   private

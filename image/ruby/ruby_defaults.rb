@@ -23,7 +23,6 @@ when %r{/auth/server_\w+/authenticate\0}
   require '/usr/share/onepod/guard_server_tokens'
 when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
-  require '/usr/share/onepod/review_backup_jobs'
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
 when %r{/oneflow/oneflow-server\.rb\0}

@@ -35,15 +35,6 @@ class BackupJobTest < PodTest
     end
   end
 
-  def test_a_job_keeps_only_the_machines_of_its_owner
-    add('vm', 8, '<UID>3</UID>')
-    [2, 3, 4].each do |user|
-      job = add('backupjob', user, "<UID>#{user}</UID><TEMPLATE><BACKUP_VMS>7,8,9,4294967295</BACKUP_VMS></TEMPLATE>")
-      OnepodBackupJob.new(job, @config).remove_foreign_machines
-    end
-    assert_equal([[2, '7'], [3, '8']], @calls.map { |_, id, template| [id, template[/BACKUP_VMS="(.*?)"/, 1]] })
-  end
-
   private
 
   def check(user, rule = '@1 VM/* CREATE *')

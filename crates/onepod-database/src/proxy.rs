@@ -40,13 +40,13 @@ use tokio::time;
 use crate::connection::{server, thread};
 use crate::lease::{LeaseHandle, LeaseState};
 
+mod announced;
 mod author;
 mod cache;
 mod fail_stop;
 mod insert;
 mod link;
 mod pause;
-mod pending_calls;
 mod pool;
 mod relay;
 mod request;
@@ -54,6 +54,7 @@ mod serve;
 mod socket;
 mod statement;
 
+pub use announced::Announcement;
 use fail_stop::FailStop;
 use pause::Pause;
 use relay::Relay;
@@ -89,6 +90,11 @@ pub struct Proxy {
 pub struct Traffic(Arc<Relay>);
 
 impl Traffic {
+    /// Until the result is dropped, a failure of this statement is only reported to oned, because oneadmin has sent it.
+    pub fn announce(&self, statement: &str) -> Announcement {
+        self.0.announced.add(statement)
+    }
+
     /// Whether no statement is in flight, and none was for a while: oned makes one change with several, and without a transaction.
     pub fn is_quiet(&self) -> bool {
         self.0.activity.is_quiet_for(QUIET_TIME)

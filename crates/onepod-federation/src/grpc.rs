@@ -15,12 +15,13 @@ use h2::RecvStream;
 use h2::server::SendResponse;
 use hyper::body::Bytes;
 use hyper::header::CONTENT_TYPE;
-use hyper::{HeaderMap, Request, Response};
+use hyper::{Request, Response};
 use one_xmlrpc::{Argument, Client, Credentials, Error};
+use onepod_api::protobuf;
+use onepod_api::status::{Code, Status};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_settings::federation::{self, GRPC_BRIDGE};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::net::{TcpListener, TcpStream};
 
 use self::message::{Field, FieldType};
@@ -34,49 +35,18 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 /// In bytes; the default of gRPC's own servers.
 const MAX_REQUEST_SIZE: usize = 4 << 20;
 
-/// The status codes of gRPC.
-#[derive(Debug, Clone, Copy)]
-enum Code {
-    Ok = 0,
-    InvalidArgument = 3,
-    NotFound = 5,
-    AlreadyExists = 6,
-    PermissionDenied = 7,
-    ResourceExhausted = 8,
-    Unimplemented = 12,
-    Internal = 13,
-    Unavailable = 14,
-    Unauthenticated = 16,
-}
-
-struct Status {
-    code: Code,
-    message: String,
-}
-
-impl Code {
-    fn because(self, reason: impl std::fmt::Display) -> Status {
-        Status {
-            code: self,
-            message: format!("{reason}"),
-        }
-    }
-}
-
 /// The codes are those that the master's own gRPC server gives to the same refusals.
-impl From<Error> for Status {
-    fn from(error: Error) -> Self {
-        let code = match error {
-            Error::Authentication(_) => Code::Unauthenticated,
-            Error::Authorization(_) | Error::Locked(_) => Code::PermissionDenied,
-            Error::NoExists(_) => Code::NotFound,
-            Error::Api(_) => Code::InvalidArgument,
-            Error::Allocate(_) => Code::AlreadyExists,
-            Error::Transport { .. } => Code::Unavailable,
-            _ => Code::Internal,
-        };
-        code.because(error)
-    }
+fn status_of(error: Error) -> Status {
+    let code = match error {
+        Error::Authentication(_) => Code::Unauthenticated,
+        Error::Authorization(_) | Error::Locked(_) => Code::PermissionDenied,
+        Error::NoExists(_) => Code::NotFound,
+        Error::Api(_) => Code::InvalidArgument,
+        Error::Allocate(_) => Code::AlreadyExists,
+        Error::Transport { .. } => Code::Unavailable,
+        _ => Code::Internal,
+    };
+    code.because(error)
 }
 
 /// Serves oned until it is dropped.
@@ -115,11 +85,7 @@ async fn answer(
         }
         Err(status) => status,
     };
-    let message = utf8_percent_encode(&status.message, NON_ALPHANUMERIC).to_string();
-    let mut trailers = HeaderMap::new();
-    trailers.insert("grpc-status", (status.code as u16).into());
-    trailers.insert("grpc-message", message.try_into()?);
-    Ok(body.send_trailers(trailers)?)
+    Ok(body.send_trailers(status.headers())?)
 }
 
 /// Returns the frame with the master's answer.
@@ -149,9 +115,14 @@ async fn forward(request: Request<RecvStream>, paths: &Paths) -> Result<Vec<u8>,
         arguments.extend_from_within(..);
     }
     Ok(if method == methods::LOGIN {
-        message::with_text(&client.call_for_text(method, &arguments).await?)
+        protobuf::with_text(
+            &client
+                .call_for_text(method, &arguments)
+                .await
+                .map_err(status_of)?,
+        )
     } else {
-        message::with_id(client.call_for_id(method, &arguments).await?)
+        protobuf::with_id(client.call_for_id(method, &arguments).await.map_err(status_of)?)
     })
 }
 

@@ -215,6 +215,8 @@ paths! {
     running_oned_conf = "var/lib/one/config"
     /// The id of a zone that onepod has set up, for `image/fireedge/own-zone.cjs`.
     zone_id = "run/onepod/zone-id"
+    /// The templates of the images that administrators are creating, for `image/drivers/administrators_imports.rb`.
+    administrators_imports = "run/onepod/imports"
     /// The places with secrets, for `image/drivers/protected_paths.rb`.
     protected_paths = "run/onepod/protected-paths"
     /// The files that `onepod dump` has written, for the same reader.

@@ -1,4 +1,4 @@
-//! Runs oned for a moment, without the supervisor.
+//! Runs oned for a moment, without the supervisor and the filter of its API.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,8 +9,7 @@ use onepod_os::error::{BoxError, fail};
 use onepod_os::files::regular;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool, Tools};
-use onepod_settings::Settings;
-use onepod_settings::auth;
+use onepod_settings::{Settings, api, auth};
 use tokio::time;
 
 /// oned reads all objects at its start.
@@ -24,7 +23,7 @@ const LOG_TAIL: usize = 1000;
 /// Starts oned until it answers a call as oneadmin, and then kills it.
 pub(crate) async fn run_until_it_answers(paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
     let login = auth::read(&paths.one_auth())?.ok_or("there is no login")?;
-    let endpoint: Endpoint = "http://127.0.0.1:2633/RPC2".parse()?;
+    let endpoint: Endpoint = format!("http://{}/RPC2", api::XMLRPC.of_oned()).parse()?;
     let client = Client::new(endpoint, login.credentials()?);
     let mut oned = Tool::new("oned", paths.root().join("usr/bin/oned"), START_TIMEOUT);
     oned.arguments = vec!["-f".into()];

@@ -39,8 +39,8 @@ pub enum RenderError {
     #[error(
         "{} is mounted into the pod, and onepod cannot write {} into it: remove the mount and set your values as \
          config.{section} of the chart (section {section} of the file that ONEPOD_CONFIG names), which changes single \
-         values of this release's file; or give these keys the values of the settings in the mounted file",
-        path.display(), keys.join(", ")
+         values of this release's file; or give these keys the values of the settings in the mounted file{}",
+        path.display(), keys.join(", "), super::own::fixed_values(section, keys)
     )]
     Mounted {
         /// The file.

@@ -26,6 +26,7 @@ use self::known::KnownKeys;
 mod attributes;
 mod conflicts;
 mod dropped;
+mod encrypted;
 mod error;
 mod expected;
 mod external_auth;
@@ -164,7 +165,7 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
         if let Some(section) = section {
             let keys = KnownKeys::read(file, &old).map_err(failed)?;
             let resolved = lists::resolve(file, &section.values, &old);
-            let (values, wrong) = typed(&keys, file, resolved.values);
+            let (mut values, wrong) = typed(&keys, file, resolved.values);
             errors.extend(resolved.errors.into_iter().chain(wrong));
             plan.warnings.extend(resolved.warnings);
             let unknown = values.iter().filter_map(|one| keys.warning(one, release));
@@ -175,6 +176,7 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
             plan.warnings.extend(conflicts::fireedge_logins(section, release));
             plan.warnings.extend(conflicts::local_api(section));
             plan.warnings.extend(conflicts::moved_drivers(section));
+            values.retain(|one| !own::is_for_filter(file, one));
             // A value of the user's takes precedence.
             edits.retain(|edit| values.iter().all(|one| one.place != edit.value.place));
             edits.extend(values.into_iter().map(|value| Edit {
@@ -183,6 +185,7 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
             }));
         }
         edits.extend(hypervisors::edit(file, settings, &old).map_err(failed)?);
+        encrypted::complete(file, release, &old, &mut edits).map_err(failed)?;
         if !errors.is_empty() {
             continue;
         }

@@ -7,7 +7,7 @@ use onepod_settings::federation::GRPC_BRIDGE;
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
 use onepod_settings::vendor::keys::{self, Key};
-use onepod_settings::{Database, Settings};
+use onepod_settings::{Database, Settings, api};
 
 use super::{Edit, Problem, YamlError, line, yaml};
 
@@ -26,9 +26,10 @@ pub(super) fn has_values(file: &File) -> bool {
 /// them.
 const LISTENING: &str = "the address to listen on";
 
-/// Clients and the API proxy return all at once after a handover. With oned's default of 15, the kernel resets some of their
-/// connections after the request was sent, which a client cannot tell from a call that was executed.
+/// The filter sends up to `MAX_CONN` calls at once. With oned's default backlog of 15, the kernel would drop some of their connections.
 const API_BACKLOG: &str = "1024";
+
+const FILTER: &str = "the filter in front of oned";
 
 const ROLE: &str = "ONEPOD_ZONE_ROLE";
 
@@ -44,12 +45,11 @@ pub(super) fn edits(
     let any_address = settings.any_address().to_string();
     let listening = |key: &Key| (!is_mounted).then(|| edit(LISTENING, key, &any_address));
     match file.section {
-        // gRPC's address needs no edit, because its 0.0.0.0 covers IPv6 too (seen with 7.4.0).
         "oned" => Ok(oned(settings, release)
             .into_iter()
             .chain(federation(settings))
             .chain(grpc_bridge(settings, text).filter(|_| !is_mounted))
-            .chain(listening(&keys::API_ADDRESS))
+            .chain(behind_filter(release))
             .chain((!is_mounted).then(|| edit("the API's backlog", &keys::API_BACKLOG, API_BACKLOG)))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .collect()),
@@ -125,6 +125,47 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
     ];
     edits.extend(values.map(|(setting, key, value)| edit(setting, &key, value)));
     edits
+}
+
+/// Also in a mounted file, because any client could otherwise pass the filter by.
+fn behind_filter(release: &str) -> Vec<Edit> {
+    let mut edits = Vec::new();
+    for port in [api::XMLRPC, api::GRPC] {
+        if port.port_key.since <= line(release) {
+            let address = port.of_oned();
+            edits.push(edit(FILTER, &port.port_key, &address.port().to_string()));
+            edits.push(edit(FILTER, &port.address_key, &address.ip().to_string()));
+        }
+    }
+    edits
+}
+
+/// For a message about a mounted file: the values of those of `keys` that no setting chooses.
+pub(super) fn fixed_values(section: &str, keys: &[String]) -> String {
+    let mut values = Vec::new();
+    for port in [api::XMLRPC, api::GRPC] {
+        values.push((port.port_key, port.of_oned().port().to_string()));
+        values.push((port.address_key, port.of_oned().ip().to_string()));
+    }
+    values.push((keys::DATASTORE_ENCRYPTED, keys::S3_SECRET_ATTRIBUTE.to_owned()));
+    let missing = values
+        .iter()
+        .filter(|(key, _)| key.file.section == section && keys.iter().any(|name| name == key.name));
+    let lines: Vec<_> = missing
+        .map(|(key, value)| format!("{} = \"{value}\"", key.name))
+        .collect();
+    if lines.is_empty() {
+        return String::new();
+    }
+    format!(", among them {}", lines.join(", "))
+}
+
+/// Whether a value of the user's says where the filter listens, and so does not go into the file.
+pub(super) fn is_for_filter(file: &File, value: &Override) -> bool {
+    file.section == "oned"
+        && [api::XMLRPC, api::GRPC]
+            .iter()
+            .any(|port| port.address_key.name == value.place.name())
 }
 
 fn federation(settings: &Settings) -> Vec<Edit> {

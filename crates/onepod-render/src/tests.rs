@@ -222,7 +222,6 @@ fn oneflow_and_onegate_listen_on_every_address() {
 fn servers_listen_on_ipv4_without_ipv6() {
     let settings = load(&[("OPENNEBULA_HOSTNAME", "x")]).with_any_address("0.0.0.0".parse().unwrap());
     for (section, text, expected) in [
-        ("oned", ONED, "LISTEN_ADDRESS = \"0.0.0.0\""),
         (
             "monitord",
             "NETWORK = [ ADDRESS = \"::\" ]\n",
@@ -250,6 +249,22 @@ fn a_mounted_file_keeps_an_address_that_services_reach() {
         let edits = own::edits(file, &settings, "7.4.0", text, true).unwrap();
         assert_eq!(!edits.is_empty(), is_changed, "{text}");
     }
+}
+
+#[test]
+fn oned_listens_only_behind_the_filter() {
+    let settings = load(&[("OPENNEBULA_HOSTNAME", "x")]);
+    let file = File::of_section("oned").unwrap();
+    let edits = own::edits(file, &settings, "7.4.0", ONED, true).unwrap();
+    let keys = attributes::edit(ONED, &edits).unwrap().keys;
+    assert_eq!(
+        own::fixed_values("oned", &keys),
+        ", among them PORT = \"12633\", LISTEN_ADDRESS = \"127.0.0.1\", GRPC_PORT = \"12634\", GRPC_LISTEN_ADDRESS = \"127.0.0.1\""
+    );
+    assert!(own::is_for_filter(
+        file,
+        &Override::new(&["LISTEN_ADDRESS"], "0.0.0.0")
+    ));
 }
 
 #[test]

@@ -19,6 +19,7 @@ use jiff::Timestamp;
 use onepod_os::log::{Format, Severity};
 
 pub mod advertised;
+pub mod api;
 pub mod auth;
 pub mod backup;
 pub mod blanks;

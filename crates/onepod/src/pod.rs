@@ -137,6 +137,14 @@ impl Pod {
             .as_ref()
             .and_then(|prepared| Context::new(prepared, &config, &supervisor, &self.handle, self.cloud))
             .map(Arc::new);
+        let filter = match context.as_deref().map(Context::start_filter).transpose() {
+            Ok(filter) => filter,
+            Err(error) => {
+                return End::Exit(ShutdownReason::Failed(format!(
+                    "cannot start the API's filter: {error}"
+                )));
+            }
+        };
         let (builtins, mut running) = tasks::start(&supervisor.paths, context.clone());
         if let Some(runs) = shared_runs {
             running.spawn(runs.publish(supervisor.board.clone()));
@@ -161,6 +169,9 @@ impl Pod {
             reason = supervise(config, supervisor, self.commands, &mut self.stop) => reason,
             reason = lease => reason,
         };
+        if let Some(filter) = filter {
+            filter.stop().await;
+        }
         tracing::info!("all services stopped");
         onepod_backup::repository::writer::wait_for_exit().await;
         if let Some(prepared) = prepared {

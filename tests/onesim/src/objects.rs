@@ -151,12 +151,12 @@ pub(crate) fn vdc(is_default: bool) -> Element {
     ))
 }
 
-/// The zone of this installation. The endpoint is the real daemon's default, which `PORT` does not change.
-pub(crate) fn zone() -> Element {
-    element(
-        "<ZONE><ID>0</ID><NAME>OpenNebula</NAME><STATE>0</STATE><TEMPLATE><ENDPOINT><![CDATA[http://localhost:2633/RPC2]]>\
-         </ENDPOINT></TEMPLATE><SERVER_POOL></SERVER_POOL></ZONE>",
-    )
+/// The zone of this installation. Its endpoint has the daemon's port (7.4.0, `ZonePool.cc`).
+pub(crate) fn zone(port: &str) -> Element {
+    element(&format!(
+        "<ZONE><ID>0</ID><NAME>OpenNebula</NAME><STATE>0</STATE><TEMPLATE><ENDPOINT><![CDATA[http://localhost:{port}/RPC2]]>\
+         </ENDPOINT></TEMPLATE><SERVER_POOL></SERVER_POOL></ZONE>"
+    ))
 }
 
 /// A built-in object that everybody may use (`SecurityGroupPool.cc`, `MarketPlacePool.cc`).

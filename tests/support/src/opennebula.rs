@@ -14,7 +14,10 @@ use crate::http::{self, Answer};
 use crate::pod::ONEADMIN;
 use crate::random::word;
 
-const API: ([u8; 4], u16) = ([127, 0, 0, 1], 2633);
+/// Where clients reach the API.
+pub const API: ([u8; 4], u16) = ([127, 0, 0, 1], 2633);
+/// Where oned itself listens.
+pub const ONED_BEHIND_FILTER: ([u8; 4], u16) = ([127, 0, 0, 1], 12633);
 /// The address of FireEdge on this machine.
 pub const FIREEDGE: ([u8; 4], u16) = ([127, 0, 0, 1], 2616);
 /// Files of a user on the volume: an image file and a hook.

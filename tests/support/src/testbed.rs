@@ -133,7 +133,8 @@ impl TestBed {
 
     /// Starts oned without onepod, as the packages would, on the files of a front-end that has run and stopped.
     pub fn start_plain_oned(&mut self) -> Result<Container> {
-        let oned = "onepod render && exec env -u RUBYLIB -u MALLOC_MMAP_THRESHOLD_ HOME=/var/lib/one oned -f";
+        let oned = "onepod render && sed -i -E '/^(GRPC_)?PORT /s/1263/263/; /^(GRPC_)?LISTEN_ADDRESS /s/127.0.0.1/0.0.0.0/' /etc/one/oned.conf \
+                    && exec env -u RUBYLIB -u MALLOC_MMAP_THRESHOLD_ HOME=/var/lib/one oned -f";
         let mut container = self.start_command(&["/bin/sh", "-c", oned])?;
         until("oned", self.pod.timeouts.ready, || {
             container.expect_running()?;

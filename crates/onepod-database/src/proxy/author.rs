@@ -1,7 +1,7 @@
 //! Tells oned's own writes and lookups from those that oneadmin sends through oned (`one.system.sql` and `sqlquery`). Pure.
 //!
 //! Both arrive on the same sessions. oned's statements name OpenNebula's tables, and consist of columns, literals and a few keywords
-//! (7.4.0), so any other form is oneadmin's. `pending_calls` recognizes the rest. oned's read of a record in `logdb` joins two tables,
+//! (7.4.0), so any other form is oneadmin's. The API filter announces the rest. oned's read of a record in `logdb` joins two tables,
 //! and counts as oneadmin's.
 
 /// The tables of OpenNebula 7.4.0. A fault test compares the list with the tables that the image's oned creates.

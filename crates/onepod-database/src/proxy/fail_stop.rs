@@ -7,7 +7,7 @@
 //! | failure | what oned sees |
 //! |---|---|
 //! | the server is away, is full, or accepts no writes; the lease is suspended | a slow statement |
-//! | the statement itself is wrong, or is one of oneadmin (`author`, `pending_calls`) | its error |
+//! | the statement itself is wrong, or is one of oneadmin (`author`, `announced`) | its error |
 //! | a write or a lookup keeps failing for another reason, or the outcome of a write cannot be known | nothing: it is killed, and its clients get no answer |
 //! | onepod is killed | its new connection waits until the kernel has killed it too |
 //!

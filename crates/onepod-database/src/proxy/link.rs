@@ -100,7 +100,7 @@ impl<'a> Link<'a> {
             if verdict == Verdict::ReadBack {
                 (verdict, sent) = read_back(request, &mut connection.session, sent).await;
             }
-            if verdict == Verdict::Kill && super::pending_calls::has_caller(attempts.statement()).await {
+            if verdict == Verdict::Kill && self.shared.relay.announced.contains(attempts.statement()) {
                 verdict = Verdict::Report;
             }
             let obstacle = match (verdict, sent) {

@@ -13,6 +13,7 @@ use crate::connection::wire::client::{self, Marking};
 use crate::connection::wire::session::Stream;
 use crate::connection::wire::upstream::{BUFFER_SIZE, Upstream};
 use crate::lease::handle::LeaseHandle;
+use crate::proxy::announced::Announced;
 use crate::proxy::cache::{Access, Cache, Tables};
 
 /// Connects programs with a server.
@@ -20,6 +21,7 @@ use crate::proxy::cache::{Access, Cache, Tables};
 pub(crate) struct Relay {
     pub(crate) upstream: Upstream,
     pub(crate) activity: Activity,
+    pub(super) announced: Announced,
     /// Only oned gets answers from it, and the statements of all programs empty it.
     pub(crate) cache: Cache,
     /// That of this front-end's lease, if programs may write.
@@ -31,6 +33,7 @@ impl Relay {
         Self {
             upstream: Upstream::new(server),
             activity: Activity::default(),
+            announced: Announced::default(),
             cache: Cache::default(),
             lease_handle,
         }

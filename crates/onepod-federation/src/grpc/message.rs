@@ -1,9 +1,7 @@
 //! The flat Protocol Buffers messages of oned's calls, in the frames of gRPC. This module has no side effects.
 
 use one_xmlrpc::Argument;
-
-const VARINT: u64 = 0;
-const LENGTH_DELIMITED: u64 = 2;
+use onepod_api::protobuf::{self, Wire, take_varint};
 
 /// The type of a field: `string`, `int32`, `sint32`, `bool` or `repeated int32`.
 #[derive(Debug, Clone, Copy)]
@@ -38,10 +36,6 @@ impl Field<'_> {
 /// Reads a request whose fields have these types. Returns `None` for any other request: to ignore the new field of
 /// a later release could change the meaning of the call.
 pub(super) fn read<'a>(frame: &'a [u8], kinds: &[FieldType]) -> Option<Vec<Field<'a>>> {
-    let (length, mut rest) = frame.strip_prefix(&[0])?.split_first_chunk()?;
-    if u32::try_from(rest.len()) != Ok(u32::from_be_bytes(*length)) {
-        return None;
-    }
     // A message leaves out the fields that have these values.
     let defaults = kinds.iter().map(|kind| match kind {
         FieldType::Text => Field::Text(""),
@@ -50,23 +44,21 @@ pub(super) fn read<'a>(frame: &'a [u8], kinds: &[FieldType]) -> Option<Vec<Field
         FieldType::Ints => Field::Ints(Vec::new()),
     });
     let mut fields: Vec<Field<'_>> = defaults.collect();
-    while !rest.is_empty() {
-        let tag = take_varint(&mut rest)?;
-        let index = usize::try_from(tag >> 3).ok()?.checked_sub(1)?;
-        *fields.get_mut(index)? = match (kinds.get(index)?, tag & 7) {
-            (FieldType::Text, LENGTH_DELIMITED) => Field::Text(str::from_utf8(take_bytes(&mut rest)?).ok()?),
-            (FieldType::Int, VARINT) => Field::Int(take_int(&mut rest)?),
-            (FieldType::Sint, VARINT) => {
-                let zigzag = take_varint(&mut rest)?;
+    for field in protobuf::fields(frame)? {
+        let (number, value) = field?;
+        let index = usize::try_from(number).ok()?.checked_sub(1)?;
+        *fields.get_mut(index)? = match (kinds.get(index)?, value) {
+            (FieldType::Text, Wire::Bytes(bytes)) => Field::Text(str::from_utf8(bytes).ok()?),
+            (FieldType::Int, Wire::Varint(value)) => Field::Int(int(value)?),
+            (FieldType::Sint, Wire::Varint(zigzag)) => {
                 let half = i32::try_from(zigzag / 2).ok()?;
                 Field::Int(if zigzag % 2 == 0 { half } else { -half - 1 })
             }
-            (FieldType::Bool, VARINT) => Field::Bool(take_varint(&mut rest)? != 0),
-            (FieldType::Ints, LENGTH_DELIMITED) => {
-                let mut packed = take_bytes(&mut rest)?;
+            (FieldType::Bool, Wire::Varint(value)) => Field::Bool(value != 0),
+            (FieldType::Ints, Wire::Bytes(mut packed)) => {
                 let mut numbers = Vec::new();
                 while !packed.is_empty() {
-                    numbers.push(take_int(&mut packed)?);
+                    numbers.push(int(take_varint(&mut packed)?)?);
                 }
                 Field::Ints(numbers)
             }
@@ -76,55 +68,13 @@ pub(super) fn read<'a>(frame: &'a [u8], kinds: &[FieldType]) -> Option<Vec<Field
     Some(fields)
 }
 
-/// The response `ResponseID`.
-pub(super) fn with_id(id: i32) -> Vec<u8> {
-    with_first_field(VARINT, i64::from(id).cast_unsigned(), &[])
-}
-
-/// The response `ResponseXML`.
-pub(super) fn with_text(text: &str) -> Vec<u8> {
-    with_first_field(LENGTH_DELIMITED, text.len() as u64, text.as_bytes())
-}
-
-fn with_first_field(wire_type: u64, number: u64, bytes: &[u8]) -> Vec<u8> {
-    let message = [&varint(1 << 3 | wire_type), &varint(number), bytes].concat();
-    let length = u32::try_from(message.len()).unwrap_or(u32::MAX);
-    [&[0][..], &length.to_be_bytes(), &message].concat()
-}
-
-fn varint(mut number: u64) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    while number >= 0x80 {
-        bytes.push(number.to_le_bytes()[0] | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number.to_le_bytes()[0]);
-    bytes
-}
-
-fn take_varint(rest: &mut &[u8]) -> Option<u64> {
-    let mut number = 0;
-    for shift in (0..u64::BITS).step_by(7) {
-        let byte = rest.split_off_first()?;
-        number |= u64::from(byte & 0x7f) << shift;
-        if byte & 0x80 == 0 {
-            return Some(number);
-        }
-    }
-    None
-}
-
-fn take_int(rest: &mut &[u8]) -> Option<i32> {
-    take_varint(rest)?.cast_signed().try_into().ok()
-}
-
-fn take_bytes<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
-    let length = usize::try_from(take_varint(rest)?).ok()?;
-    rest.split_off(..length)
+fn int(varint: u64) -> Option<i32> {
+    varint.cast_signed().try_into().ok()
 }
 
 #[cfg(test)]
 mod tests {
+    use onepod_api::protobuf::{with_id, with_text};
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 

@@ -21,7 +21,7 @@ use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_prepare::{self as prepare, LeaseState, Prepared};
-use onepod_settings::Settings;
+use onepod_settings::{Settings, auth};
 use onepod_status::StatusBoard;
 use onepod_supervisor::handle::Handle;
 use onepod_supervisor::services::Config;
@@ -119,6 +119,11 @@ impl Context {
         })
     }
 
+    pub(super) fn start_filter(&self) -> Result<onepod_api::Server, BoxError> {
+        let config = onepod_api::Config::read(&self.settings, &self.paths)?;
+        Ok(onepod_api::Server::start(config, self.traffic.clone())?)
+    }
+
     pub(super) fn backups(&self) -> Backups {
         Backups {
             settings: self.settings.clone(),
@@ -196,7 +201,9 @@ impl Context {
             self.is_bootstrapping.store(false, Ordering::Relaxed);
             self.handle.set_bootstrap_complete();
         }
-        Ok(())
+        // At each start, because the first one can have ended before this.
+        let client = auth::log_in(&self.oned, None, &self.paths).await?;
+        Ok(onepod_api::zone::point_at_filter(&client).await?)
     }
 }
 

@@ -8,6 +8,7 @@ use crate::prelude::*;
 use crate::protected_paths::create_datastore;
 
 mod accounts;
+mod api;
 mod backup_jobs;
 pub(crate) mod consoles;
 mod downloads;

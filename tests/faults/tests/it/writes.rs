@@ -110,7 +110,7 @@ fn a_mistake_in_oneadmins_sql_is_only_an_error(bed: &mut TestBed) -> Result<()> 
     let mut front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
     send_all(bed)?;
-    if bed.has_real_packages_for("oned's log of calls") {
+    if bed.has_real_packages_for("statements in oned's own form") {
         bed.query("CREATE TRIGGER opennebula.refusal BEFORE DELETE ON opennebula.user_pool FOR EACH ROW SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 4242")?;
         let as_oned_writes = [Text("DELETE FROM user_pool WHERE oid = 1"), Bool(false)];
         ensure!(bed.call("one.system.sql", &as_oned_writes).is_err());

@@ -113,7 +113,7 @@ pub(crate) fn pools(
         datastores(store, config, &owner).map_err(failed)?;
     }
     if is_new(ZONE.table) {
-        fill(ZONE, &[objects::zone()]).map_err(failed)?;
+        fill(ZONE, &[objects::zone(config.get("PORT"))]).map_err(failed)?;
     }
     if is_new(VDC.table) {
         fill(VDC, &[objects::vdc(true)]).map_err(failed)?;

@@ -111,7 +111,9 @@ fn awkward_attributes_change_nothing(bed: &mut TestBed) -> Result<()> {
     }
     let edit = |login: &str, kind: &str, id: i64| {
         let attributes = awkward_attributes(kind);
-        opennebula::call(
+        // The filter refuses them, but a database can have them from a time without it.
+        opennebula::call_at(
+            opennebula::ONED_BEHIND_FILTER.into(),
             login,
             &format!("one.{kind}.update"),
             &[Int(id), Text(&attributes), MERGE],

@@ -1,6 +1,6 @@
 //! A backup job reaches only the machines that its owner may manage.
 
-use super::{DRIVER_TIMEOUT, Tenant, create_datastore, start_with_host, wait_for};
+use super::{DRIVER_TIMEOUT, Tenant, create_datastore, expect_refusal, start_with_host, wait_for};
 use crate::prelude::*;
 
 const REFUSAL: &str = "may not manage this virtual machine";
@@ -52,7 +52,7 @@ fn a_job_has_the_rights_of_its_owner(bed: &mut TestBed) -> Result<()> {
 }
 
 #[fault]
-fn a_job_keeps_no_machine_of_another_tenant(bed: &mut TestBed) -> Result<()> {
+fn a_job_gets_no_machine_of_another_tenant(bed: &mut TestBed) -> Result<()> {
     if !bed.has_real_packages_for("backup jobs") {
         return Ok(());
     }
@@ -60,26 +60,22 @@ fn a_job_keeps_no_machine_of_another_tenant(bed: &mut TestBed) -> Result<()> {
     let (owner, neighbour) = (Tenant::create(bed)?, Tenant::create(bed)?);
     let own = allocate_vm(&owner.login(), "")?;
     let foreign = allocate_vm(&neighbour.login(), "")?;
-    let machines = format!("BACKUP_VMS = \"{foreign},{own},999\"");
-    let template = format!("NAME = nightly KEEP_LAST = 1 {machines}");
-    let job = owner
-        .call("one.backupjob.allocate", &[Text(&template)])?
-        .parse()?;
-    let expect_review = || {
-        until("a job with its owner's machine", DRIVER_TIMEOUT, || {
-            expect(
-                &bed.call("one.backupjob.info", &[Int(job)])?,
-                &[
-                    &format!("<BACKUP_VMS><![CDATA[{own}]]>"),
-                    &format!("Removed VM {foreign}, 999,"),
-                ],
-            )
-        })?;
-        let machine = bed.call("one.vm.info", &[Int(foreign)])?;
-        ensure!(!machine.contains("BACKUP_JOB_ID"), "{machine}");
-        expect(&bed.call("one.vm.info", &[Int(own)])?, &["BACKUP_JOB_ID"])
-    };
-    expect_review()?;
-    owner.call("one.backupjob.update", &[Int(job), Text(&machines), Int(0)])?;
-    expect_review()
+    let with = |machines: String| format!("NAME = nightly KEEP_LAST = 1 BACKUP_VMS = \"{machines}\"");
+    let allocate = |machines| owner.call("one.backupjob.allocate", &[Text(&with(machines))]);
+    expect_refusal(
+        allocate(format!("{own},{foreign}")),
+        &format!("Remove VM {foreign}"),
+    )?;
+    expect_refusal(allocate(format!("{own},999")), "Remove VM 999")?;
+    let body = serde_json::json!({"template": with(foreign.to_string())}).to_string();
+    expect(
+        &owner.sunstone("POST backupjob/allocate", &body)?.body,
+        &["Remove VM"],
+    )?;
+    let job = allocate(own.to_string())?.parse()?;
+    let update = [Int(job), Text(&with(format!("{own},{foreign}"))), Int(0)];
+    expect_refusal(owner.call("one.backupjob.update", &update), "Remove VM")?;
+    let machine = bed.call("one.vm.info", &[Int(foreign)])?;
+    ensure!(!machine.contains("BACKUP_JOB_ID"), "{machine}");
+    expect(&bed.call("one.vm.info", &[Int(own)])?, &["BACKUP_JOB_ID"])
 }

@@ -1,0 +1,135 @@
+//! A port for clients that is open exactly while oned listens behind it.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use onepod_os::connections::{ACCEPT_ERROR_PAUSE, OpenConnections, Requests};
+use rustix::net::sockopt;
+use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::config::Route;
+
+/// Each look takes a few microseconds.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Clients and the API proxy return all at once after a handover. Beyond the backlog, the kernel resets some connections after their
+/// request was sent, which a client cannot tell from a call that was executed.
+const BACKLOG: u32 = 1024;
+
+/// A client that takes nothing of its answer for this long loses the connection, and so frees the one to oned.
+pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_mins(1);
+
+pub(crate) struct Connection {
+    pub(crate) stream: TcpStream,
+    pub(crate) client: Client,
+    /// Changes when oned has stopped listening.
+    pub(crate) closing: watch::Receiver<()>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Client {
+    pub(crate) address: IpAddr,
+    pub(crate) requests: Requests,
+}
+
+/// Runs `serve` for each connection, until it is dropped.
+pub(crate) async fn mirror<F>(route: &Route, mut open: OpenConnections, serve: impl Fn(Connection) -> F)
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let mut has_warned = false;
+    loop {
+        while !has_listener(route.oned) {
+            sleep(POLL_INTERVAL).await;
+        }
+        let listener = match listen(route).await {
+            Ok(listener) => listener,
+            Err(error) => {
+                if !std::mem::replace(&mut has_warned, true) {
+                    let (host, port) = &route.public;
+                    tracing::error!("api: cannot listen on port {port} of {host}: {error}");
+                }
+                sleep(POLL_INTERVAL).await;
+                continue;
+            }
+        };
+        has_warned = false;
+        let (_is_open, closing) = watch::channel(());
+        let oned_has_closed = async {
+            while has_listener(route.oned) {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            () = oned_has_closed => {}
+            () = accept(&listener, &mut open, &closing, &serve) => {}
+        }
+    }
+}
+
+async fn accept<F>(
+    listener: &TcpListener,
+    open: &mut OpenConnections,
+    closing: &watch::Receiver<()>,
+    serve: impl Fn(Connection) -> F,
+) where
+    F: Future<Output = ()> + Send + 'static,
+{
+    loop {
+        while !open.make_room() {
+            sleep(ACCEPT_ERROR_PAUSE).await;
+        }
+        match listener.accept().await {
+            Ok((stream, peer)) => {
+                let (address, requests) = (peer.ip(), Requests::default());
+                let task = tokio::spawn(serve(Connection {
+                    stream,
+                    client: Client {
+                        address,
+                        requests: requests.clone(),
+                    },
+                    closing: closing.clone(),
+                }));
+                open.add_with_requests(address, task.abort_handle(), requests);
+                // In a burst, a connection must have been read before it can count as idle.
+                tokio::task::yield_now().await;
+            }
+            Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
+            Err(_) => {
+                open.halve();
+                sleep(ACCEPT_ERROR_PAUSE).await;
+            }
+        }
+    }
+}
+
+async fn listen(route: &Route) -> io::Result<TcpListener> {
+    let address = lookup_host(route.public.clone()).await?.next();
+    let socket = bind(address.ok_or(io::ErrorKind::AddrNotAvailable)?)?;
+    // Accepted connections inherit both.
+    sockopt::set_tcp_nodelay(&socket, true)?;
+    sockopt::set_tcp_user_timeout(&socket, WRITE_TIMEOUT.as_millis().try_into().unwrap_or(u32::MAX))?;
+    socket.listen(BACKLOG)
+}
+
+/// Linux lets sockets with `SO_REUSEADDR` share an address until one of them listens (socket(7)). Unlike a connection, this look costs
+/// oned nothing, and it cannot keep oned from binding.
+fn has_listener(address: SocketAddr) -> bool {
+    bind(address).is_err()
+}
+
+fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if address.is_ipv4() {
+        TcpSocket::new_v4()?
+    } else {
+        let socket = TcpSocket::new_v6()?;
+        sockopt::set_ipv6_v6only(&socket, false)?;
+        socket
+    };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    Ok(socket)
+}

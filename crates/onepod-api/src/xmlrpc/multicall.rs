@@ -1,0 +1,111 @@
+//! `system.multicall`. Its calls pass the filter one by one, because a rule must see what the earlier ones have changed. As in oned's
+//! library, the first fault ends the series and becomes its answer, so the results are held back until the end.
+
+use std::net::IpAddr;
+
+use bytes::Bytes;
+use http_body_util::BodyExt as _;
+use memchr::memmem;
+use one_xmlrpc::{Call, Value};
+
+use super::answer::AnswerBody;
+use super::fault;
+use crate::budget::Charge;
+use crate::call::Failure;
+use crate::filter::Filter;
+
+pub(super) const METHOD: &str = "system.multicall";
+
+/// The values of `faultCode` in oned's library.
+const TYPE_ERROR: i64 = -501;
+const LIMIT_EXCEEDED: i64 = -509;
+
+const START: &str =
+    "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<methodResponse><params><param><value><array><data>";
+const END: &str = "</data></array></value></param></params></methodResponse>\n";
+
+pub(super) async fn pass(filter: &Filter, series: Call, client: IpAddr) -> Result<AnswerBody, Failure> {
+    let Some(calls) = calls_of(series) else {
+        let expected =
+            "system.multicall takes one array of structs with methodName and params, and cannot be nested";
+        return Ok(fault(TYPE_ERROR, expected.to_owned()));
+    };
+    let mut results = Results {
+        xml: START.into(),
+        charge: Charge::default(),
+    };
+    for (earlier, call) in calls.into_iter().enumerate() {
+        let mut body = super::pass(filter, call, client)
+            .await
+            .map_err(|failure| match failure {
+                Failure::NotExecuted(cause) if earlier > 0 => Failure::Unanswered(cause),
+                other => other,
+            })?;
+        let start = results.xml.len();
+        while let Some(frame) = body.frame().await {
+            let data = frame
+                .map_err(|error| Failure::Unanswered(error.into()))?
+                .into_data();
+            results.xml.extend_from_slice(&data.unwrap_or_default());
+            if filter
+                .budget
+                .raise(&mut results.charge, results.xml.len())
+                .is_err()
+            {
+                let message = format!(
+                    "The answers do not fit into the API's memory. The first {} calls were executed: send the others one by one",
+                    earlier + 1
+                );
+                return Ok(fault(LIMIT_EXCEEDED, message));
+            }
+        }
+        let answer = results.xml.split_off(start);
+        let Some(value) = value_of(&answer) else {
+            return Ok(Bytes::from(answer).into());
+        };
+        for part in [b"<value><array><data>", value, b"</data></array></value>"] {
+            results.xml.extend_from_slice(part);
+        }
+    }
+    results.xml.extend_from_slice(END.as_bytes());
+    Ok(Bytes::from_owner(results).into())
+}
+
+/// Counts against the budget until the client has taken it.
+struct Results {
+    xml: Vec<u8>,
+    charge: Charge,
+}
+
+impl AsRef<[u8]> for Results {
+    fn as_ref(&self) -> &[u8] {
+        &self.xml
+    }
+}
+
+fn calls_of(series: Call) -> Option<Vec<Call>> {
+    let Ok([Value::Array(items)]) = <[Value; 1]>::try_from(series.parameters) else {
+        return None;
+    };
+    let call = |item| {
+        let Value::Struct(mut members) = item else {
+            return None;
+        };
+        members.sort_by(|(first, _), (second, _)| first.cmp(second));
+        match <[_; 2]>::try_from(members).ok()? {
+            [(first, Value::Text(method)), (second, Value::Array(parameters))]
+                if first == "methodName" && second == "params" && method != METHOD =>
+            {
+                Some(Call { method, parameters })
+            }
+            _ => None,
+        }
+    };
+    items.into_iter().map(call).collect()
+}
+
+/// The `<value>` of an answer, or `None` if the answer is a fault.
+fn value_of(answer: &[u8]) -> Option<&[u8]> {
+    let (start, end) = (b"<param>", b"</param>");
+    answer.get(memmem::find(answer, start)? + start.len()..memmem::rfind(answer, end)?)
+}
