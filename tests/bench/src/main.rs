@@ -69,6 +69,9 @@ enum Verb {
     /// A tenant's calls in one setup, in namespaces of their own
     #[command(hide = true)]
     Calls(front_end::Args),
+    /// Slow links and slow clients in one setup, in namespaces of their own
+    #[command(hide = true)]
+    Filter(front_end::Args),
     /// Sunstone in one setup, in namespaces of its own
     #[command(hide = true)]
     Sunstone(front_end::Args),
@@ -120,6 +123,7 @@ fn main() -> ExitCode {
         Verb::Backups(args) => measure::backup::back_up(&args),
         Verb::Plain(args) => measure::plain::compare(&args),
         Verb::Calls(args) => measure::calls::serve(&args),
+        Verb::Filter(args) => measure::filter::serve(&args),
         Verb::Sunstone(args) => measure::sunstone::serve(&args),
         Verb::Scheduler(args) => measure::scheduler::run_case(&args),
         Verb::Expiry(args) => measure::expiry::compare(&args),

@@ -15,6 +15,7 @@ mod cloud;
 pub(crate) mod dead_host;
 pub(crate) mod declared;
 pub(crate) mod expiry;
+pub(crate) mod filter;
 pub(crate) mod front_end;
 pub(crate) mod hosts_at_rest;
 pub(crate) mod idle;
@@ -37,8 +38,9 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 21] = [
+const MEASUREMENTS: [Measurement; 22] = [
     ("calls", calls::measure),
+    ("filter", filter::measure),
     ("sunstone", sunstone::measure),
     ("old-cloud", old_cloud::measure),
     ("long-lists", long_lists::measure),

@@ -22,13 +22,28 @@ pub fn join(client: TcpStream, server: TcpStream) -> Result<()> {
 
 /// An address that leads to `server` with this delay in each direction. It ends with the test's process.
 pub fn delayed(server: SocketAddr, delay: Duration) -> Result<SocketAddr> {
+    slowed(server, move |_| delay)
+}
+
+/// The same with a limit on the rate in each direction.
+pub fn limited(server: SocketAddr, bits_per_second: u32) -> Result<SocketAddr> {
+    slowed(server, move |bytes| {
+        Duration::from_secs(8 * bytes as u64) / bits_per_second
+    })
+}
+
+/// `delay` gives the time that so many bytes take.
+fn slowed(
+    server: SocketAddr,
+    delay: impl Fn(usize) -> Duration + Copy + Send + 'static,
+) -> Result<SocketAddr> {
     let listener = TcpListener::bind((server.ip(), 0))?;
     let address = listener.local_addr()?;
     let copy = move |mut from: TcpStream, mut to: TcpStream| -> io::Result<()> {
         let mut buffer = vec![0; 1 << 16];
         to.set_nodelay(true)?;
         while let Ok(length @ 1..) = from.read(&mut buffer) {
-            wait::pause(delay);
+            wait::pause(delay(length));
             to.write_all(&buffer[..length])?;
         }
         to.shutdown(Shutdown::Both)
