@@ -2,9 +2,12 @@
 
 require_relative 'when_defined'
 
-# Keeps a guest's VNC or SPICE port on the host's loopback unless it has a password. Sunstone tunnels to it over ssh.
+# Keeps a guest's VNC or SPICE port on the host's loopback unless somebody has chosen its password. Sunstone tunnels to
+# it over ssh.
 module OnepodGuardConsoles
   LOOPBACK = '127.0.0.1'
+  # None, or one in the form of RANDOM_PASSWD, which has only 31 bits. guard_saved_consoles.sh has the same forms.
+  WEAK_PASSWORD = /\A([0-9a-f]{8}|[0-9a-f]{59,})?\z/.freeze
   ATTRIBUTE = /\s+([\w-]+)\s*=\s*('[^']*'|"[^"]*")/.freeze
   GRAPHICS = %r{<graphics(?<attributes>(?:\s+[\w-]+\s*=\s*(?:'[^']*'|"[^"]*"))*)\s*(?<rest>/>|>.*?</graphics>)}m.freeze
   LISTEN_ON_NETWORK = %r{<listen\s[^>]*\b(address|network)\b[^>]*>(\s*</listen>)?}.freeze
@@ -27,7 +30,7 @@ module OnepodGuardConsoles
 
   def self.open?(values, rest)
     has_port = !values.key?('socket') && (!rest.include?('<listen') || LISTEN_ON_NETWORK.match?(rest))
-    %w[vnc spice].include?(values['type']) && values['passwd'].to_s.empty? && has_port
+    %w[vnc spice].include?(values['type']) && WEAK_PASSWORD.match?(values['passwd'].to_s) && has_port
   end
 
   # The driver gives a boot's XML to the script as its input (7.0.2 to 7.4.0, one_vmm_exec.rb).

@@ -10,6 +10,7 @@ class DomainsTest < PodTest
   {
     "<graphics type='vnc' listen='0.0.0.0' port='5900'/>" => "<graphics type='vnc' listen='127.0.0.1' port='5900'/>",
     "<graphics type='spice' passwd=''/>" => "<graphics type='spice' passwd='' listen='127.0.0.1'/>",
+    "<graphics type='vnc' passwd='0f3a99c1'/>" => "<graphics type='vnc' passwd='0f3a99c1' listen='127.0.0.1'/>",
     %(<graphics type="vnc"><listen type="address" address="::"/></graphics>) =>
       %(<graphics type="vnc" listen='127.0.0.1'></graphics>),
     "<graphics type='vnc' listen='0.0.0.0' passwd='a>ü'/>" => nil,
@@ -23,7 +24,8 @@ class DomainsTest < PodTest
 
   def test_a_saved_console_keeps_its_password_or_stays_on_the_host
     console = "<graphics type='vnc' listen='0.0.0.0'%s>\n<listen type='address' address='0.0.0.0'/>\n</graphics>\n"
-    closed, open = [" passwd='a'", ''].map { |password| format(console, password) }
+    closed = format(console, " passwd='a'")
+    open = format(console, " passwd='0f3a99c1'") + format(console, '')
     File.chmod(0o755, write('bin/virsh', "#!/bin/sh\n[ $3 = --security-info ] && cat \"$2\""))
     output, = Open3.capture2({ 'PATH' => "#{@pod}/bin:#{ENV.fetch('PATH')}" }, 'bash', '-c',
                              ". #{IMAGE}/drivers/guard_saved_consoles.sh; bash -c 'virsh save-image-dumpxml $0' $0",
