@@ -38,7 +38,7 @@ cloud:
       MEMORY: 768
       DISK: {IMAGE: guest}
       NIC: {NETWORK: guests}
-      GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0, RANDOM_PASSWD: "YES"}
+      GRAPHICS: {TYPE: VNC, RANDOM_PASSWD: "YES"}
       CONTEXT:
         NETWORK: "YES"
         SET_HOSTNAME: $NAME

@@ -138,7 +138,7 @@ cloud:
       MEMORY: 2048
       DISK: [{IMAGE: ubuntu-24.04, SIZE: 20480}, {IMAGE: web-data}]
       NIC: {NETWORK: services}
-      GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0, RANDOM_PASSWD: "YES"}
+      GRAPHICS: {TYPE: VNC, RANDOM_PASSWD: "YES"}
       CONTEXT: {NETWORK: "YES", SSH_PUBLIC_KEY: "$USER[SSH_PUBLIC_KEY]"}
       group: developers
       permissions: "640"

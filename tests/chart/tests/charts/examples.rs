@@ -55,12 +55,7 @@ fn the_readme_has_the_open_flaws() {
     let open_flaws: Vec<&str> = security.lines().filter(|row| row.contains("**open**")).collect();
     let readme = crate::text("README.md");
     let (_, limits) = readme.split_once("\n## Limits\n").unwrap();
-    let subjects = [
-        "padding oracle",
-        "guessable secrets",
-        "support tickets",
-        "Lodash and Brotli",
-    ];
+    let subjects = ["Lodash and Brotli"];
     assert_eq!(open_flaws.len(), subjects.len(), "{open_flaws:#?}");
     for (row, subject) in open_flaws.iter().zip(subjects) {
         assert!(row.contains(subject), "{row}");
