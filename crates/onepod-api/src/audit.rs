@@ -54,7 +54,7 @@ fn refusal(code: i64) -> &'static str {
 }
 
 fn object(call: &Call, answered_id: Option<i64>) -> String {
-    let new = |name: &str| answered_id.map(|id| format!(" {name}={id}")).unwrap_or_default();
+    let new = |name: &str| answered_id.map_or_default(|id| format!(" {name}={id}"));
     match (call.method.as_str(), call.verb()) {
         (method, _) if WITHOUT_OBJECT.contains(&method) => String::new(),
         ("one.vm.action", _) => format!(" action={} object={}", field(call.text(1)), call.int(2)),

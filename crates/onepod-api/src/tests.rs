@@ -61,9 +61,8 @@ fn answer(call: &Call) -> Answer {
     };
     let parts: Vec<&str> = call.session().split(':').collect();
     let user = match parts[..] {
-        [user, "secret"]
-        | ["serveradmin", user @ "ada", .., "secret"]
-        | ["serveradmin", user, .., "token"] => user,
+        [user, "secret"] | ["serveradmin", user, .., "token"] => user,
+        ["serveradmin", "ada", .., "secret"] => "ada",
         _ => return refused(code::AUTHENTICATION),
     };
     let is_oneadmin = user == "oneadmin";

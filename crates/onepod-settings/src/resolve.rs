@@ -131,13 +131,7 @@ impl Resolver<'_> {
         let vm_labels = self.value("ONEPOD_METRICS_VM_LABELS", metrics::vm_labels);
         // Without a value, services.toml decides.
         let stop_timeout = self.value("ONEPOD_STOP_TIMEOUT", values::stop_timeout);
-        let services = source.services.as_deref();
-        let disabled = self.services("ONEPOD_DISABLE", services);
-        let enabled = self.services("ONEPOD_ENABLE", services);
-        for name in enabled.intersection(&disabled) {
-            let problem = format!("ONEPOD_DISABLE names \"{name}\" too");
-            self.refuse("ONEPOD_ENABLE", problem, "Remove it from one of the two.");
-        }
+        let (disabled, enabled) = self.switched_services(source);
         let backup = self.backup(source);
         let purge = self.purge();
         let hypervisor_drivers = self.value("OPENNEBULA_HYPERVISOR_DRIVERS", values::driver_names);
@@ -207,6 +201,18 @@ impl Resolver<'_> {
             secret_files: self.raw.files(),
             source: Arc::clone(source),
         })
+    }
+
+    /// The services that are switched off, and those that are switched on.
+    fn switched_services(&mut self, source: &Source) -> (BTreeSet<String>, BTreeSet<String>) {
+        let services = source.services.as_deref();
+        let disabled = self.services("ONEPOD_DISABLE", services);
+        let enabled = self.services("ONEPOD_ENABLE", services);
+        for name in enabled.intersection(&disabled) {
+            let problem = format!("ONEPOD_DISABLE names \"{name}\" too");
+            self.refuse("ONEPOD_ENABLE", problem, "Remove it from one of the two.");
+        }
+        (disabled, enabled)
     }
 
     fn replica(&mut self) -> Replica {

@@ -105,7 +105,7 @@ impl Comparer {
             .await
         {
             Ok(true) => {
-                tracing::info!("{SOURCE}: all zones have the links' new token, so the old one is revoked")
+                tracing::info!("{SOURCE}: all zones have the links' new token, so the old one is revoked");
             }
             Ok(false) => {}
             Err(error) => tracing::debug!("{SOURCE}: cannot revoke the links' old token: {error}"),

@@ -165,7 +165,7 @@ impl Upstream {
                 };
                 let session = Box::pin(self.log_in_as(plain, login, account)).await?;
                 WARNING.call_once(|| {
-                    tracing::warn!("database: a connection is not encrypted (DB_TLS=prefer): {reason}")
+                    tracing::warn!("database: a connection is not encrypted (DB_TLS=prefer): {reason}");
                 });
                 Ok(session)
             }
