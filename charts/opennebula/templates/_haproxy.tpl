@@ -33,7 +33,7 @@ defaults
   option dontlognull
   # Calls beyond the limit need a connection for their answer.
   maxconn {{ mul 2 $maxCalls }}
-  # Only a connection that was never established is repeated. An attempt takes a second, whether it is refused or dropped.
+  # Only a call that cannot have been executed is repeated. An attempt takes a second, whether it is refused or dropped.
   retry-on conn-failure
   retries {{ $waitSeconds }}
   timeout connect 1s
@@ -76,6 +76,8 @@ listen {{ $name }}
   {{- end }}
   {{- $limit := "" }}
   {{- if eq $name "api" }}
+  # The front-end's filter answers 503 only to a call that it has not passed on, as in the moment after oned's end.
+  retry-on conn-failure 503
   # oned serves so many calls at a time. The others queue here, so that the front-end's probes need not wait behind them.
   {{- $limit = printf " maxconn %d" $onedConnections }}
   {{- end }}

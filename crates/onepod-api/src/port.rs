@@ -65,20 +65,22 @@ where
         };
         tokio::select! {
             () = oned_has_closed => {}
-            () = accept(&listener, &mut open, &closing, &serve) => {}
+            () = accept(&listener, route.oned, &mut open, &closing, &serve) => {}
         }
     }
 }
 
+/// Returns if a client has found oned gone, so that its next attempt is refused instead of failing in the same way.
 async fn accept<F>(
     listener: &TcpListener,
+    oned: SocketAddr,
     open: &mut OpenConnections,
     closing: &watch::Receiver<()>,
     serve: impl Fn(Connection) -> F,
 ) where
     F: Future<Output = ()> + Send + 'static,
 {
-    loop {
+    while has_listener(oned) {
         while !open.make_room() {
             sleep(ACCEPT_ERROR_PAUSE).await;
         }
