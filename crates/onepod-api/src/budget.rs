@@ -6,7 +6,7 @@ use std::time::Duration;
 use http_body_util::BodyExt as _;
 use hyper::body::{Body as _, Incoming};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
 /// In bytes. Most calls are smaller, and so are served while large ones have used up the budget.
 const FREE_SIZE: usize = 8 << 10;
@@ -16,6 +16,9 @@ const LARGEST_REQUESTS: usize = 2;
 
 /// The longest pause of a client within its request: oned's default `TIMEOUT`.
 pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The longest time for a whole request, so that no client keeps its part of the budget by sending a byte now and then.
+const REQUEST_TIMEOUT: Duration = Duration::from_mins(1);
 
 #[derive(Debug)]
 pub(crate) struct Budget(Arc<Semaphore>);
@@ -32,7 +35,7 @@ pub(crate) enum BodyError {
         "Other large requests take all memory of the API. This call was not executed, and can be repeated."
     )]
     NoMemory,
-    #[error("The request has paused for {} s, and was not executed.", READ_TIMEOUT.as_secs())]
+    #[error("The request has paused for {} s or taken {} s, and was not executed.", READ_TIMEOUT.as_secs(), REQUEST_TIMEOUT.as_secs())]
     Timeout,
     #[error("The request is incomplete, and was not executed: {0}.")]
     Broken(#[source] hyper::Error),
@@ -54,7 +57,8 @@ impl Budget {
             return Err(BodyError::TooLarge(limit));
         }
         let (mut bytes, mut charge) = (Vec::new(), Charge::default());
-        while let Some(frame) = timeout(READ_TIMEOUT, body.frame())
+        let deadline = Instant::now() + REQUEST_TIMEOUT;
+        while let Some(frame) = timeout_at(deadline.min(Instant::now() + READ_TIMEOUT), body.frame())
             .await
             .map_err(|_| BodyError::Timeout)?
         {

@@ -5,9 +5,9 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http_body_util::channel::Channel;
+use http_body_util::channel::{Channel, Sender};
 use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt as _, Empty, Full};
+use http_body_util::{BodyExt as _, Empty};
 use hyper::body::{Frame, Incoming};
 use hyper::header::{CONTENT_TYPE, HeaderValue, TE};
 use hyper::server::conn::http2;
@@ -49,6 +49,9 @@ const WINDOW_SIZE: u32 = 128 << 10;
 
 /// The largest window of HTTP/2. All calls share a connection to oned, and no slow client may hold up the others there.
 const MAX_WINDOW_SIZE: u32 = u32::MAX / 2;
+
+/// In bytes: the default size of a frame of HTTP/2.
+const PIECE_SIZE: usize = 16 << 10;
 
 type Body = BoxBody<Bytes, BoxError>;
 
@@ -121,8 +124,8 @@ async fn respond(
                 .pass(Call { method, parameters }, client.address, protocol)
                 .await?
             {
-                Reply::OfOned(answer) => answer.stream(turn, in_flight),
-                Reply::Text(text) => success(protobuf::with_text(&text)),
+                Reply::OfOned(answer) => answer.into_response((turn, in_flight)),
+                Reply::Text(text) => success(protobuf::with_text(&text), (turn, in_flight)),
             },
         )
     };
@@ -186,19 +189,17 @@ impl Answer {
         self.first.as_ref()?.trailers_ref()
     }
 
-    /// Passes the answer on as fast as the client takes it.
-    fn stream(self, turn: Turn, in_flight: InFlight) -> Response<Body> {
+    fn into_response(self, held: Held) -> Response<Body> {
         let (head, mut body) = self.response.into_parts();
         if head.headers.contains_key(status::HEADER) {
             return Response::from_parts(head, nothing());
         }
         let (mut sender, channel) = Channel::new(1);
         tokio::spawn(async move {
-            let _held = (turn, in_flight);
+            let _held = held;
             let mut next = self.first.map(Ok);
             while let Some(frame) = next {
-                let sent = async { Ok::<_, BoxError>(timeout(WRITE_TIMEOUT, sender.send(frame?)).await??) };
-                if let Err(error) = sent.await {
+                if let Err(error) = send(&mut sender, frame).await {
                     return sender.abort(error);
                 }
                 next = body.frame().await;
@@ -208,16 +209,34 @@ impl Answer {
     }
 }
 
+/// What a call keeps until its client has taken the answer.
+type Held = (Turn, InFlight);
+
+/// Waits until the client has room for the frame.
+async fn send(
+    sender: &mut Sender<Bytes, BoxError>,
+    frame: hyper::Result<Frame<Bytes>>,
+) -> Result<(), BoxError> {
+    Ok(timeout(WRITE_TIMEOUT, sender.send(frame?)).await??)
+}
+
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
-fn success(frame: Vec<u8>) -> Response<Body> {
-    let trailers = std::future::ready(Some(Ok(Code::Ok.because("").headers())));
-    with_type(
-        Full::from(frame)
-            .map_err(BoxError::from)
-            .with_trailers(trailers)
-            .boxed(),
-    )
+/// An answer that a rule has written. It goes in small pieces, so that it waits here, where the time limit can end it.
+fn success(message: Vec<u8>, held: Held) -> Response<Body> {
+    let (mut sender, channel) = Channel::new(1);
+    tokio::spawn(async move {
+        let _held = held;
+        let pieces = message
+            .chunks(PIECE_SIZE)
+            .map(|piece| Frame::data(Bytes::copy_from_slice(piece)));
+        for frame in pieces.chain([Frame::trailers(Code::Ok.because("").headers())]) {
+            if let Err(error) = send(&mut sender, Ok(frame)).await {
+                return sender.abort(error);
+            }
+        }
+    });
+    with_type(channel.boxed())
 }
 
 /// A refusal has its status in the head, and no body.

@@ -17,7 +17,7 @@ use onepod_os::error::{BoxError, explained, with_causes};
 use onepod_settings::auth;
 use tokio::task::spawn_blocking;
 
-use crate::call::Failure;
+use crate::call::{Failure, code};
 
 /// Sends requests to one of oned's ports.
 #[derive(Debug, Clone)]
@@ -127,6 +127,20 @@ impl Oned {
         let method = format!("one.{kind}.info");
         let document = self.text(&method, session, &[Value::Int(id)]).await?;
         Element::parse(&document).map_err(|error| Failure::unreadable_answer(&method, &error))
+    }
+
+    /// The document of an object with all that a tenant would not see.
+    pub(crate) async fn info_for_oneadmin(&self, kind: &str, id: i64) -> Result<Element, Failure> {
+        match self.info(kind, &self.session_of_oneadmin().await?, id).await {
+            // That is no refusal of the caller's login.
+            Err(Failure::Refused {
+                code: code::AUTHENTICATION,
+                ..
+            }) => Err(Failure::NotExecuted(
+                "the front-end does not know oneadmin's current password".into(),
+            )),
+            other => other,
+        }
     }
 
     /// Read at each use, because the password can be rotated.

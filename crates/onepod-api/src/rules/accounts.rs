@@ -46,9 +46,7 @@ pub(super) async fn check_password_change(oned: &Oned, call: &Call) -> Result<()
     if Caller::ask(oned, call.session()).await?.is_administrator() {
         return Ok(());
     }
-    let user = oned
-        .info("user", &oned.session_of_oneadmin().await?, call.int(1))
-        .await?;
+    let user = oned.info_for_oneadmin("user", call.int(1)).await?;
     let driver = user.text_at("AUTH_DRIVER");
     if DIRECTORY_DRIVERS.contains(&driver) {
         return Err(Failure::forbidden(format!(

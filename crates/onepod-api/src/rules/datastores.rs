@@ -13,7 +13,12 @@ use crate::template::Template;
 /// oned's answer about one datastore or all, without the passwords unless an administrator asks.
 pub(super) async fn read(filter: &Filter, call: &Call) -> Result<String, Failure> {
     let decrypts = call.parameters.get(2) == Some(&Value::Bool(true)) || call.int(2) != 0;
-    let of_one = [Value::Int(call.int(1)), Value::Bool(decrypts)];
+    // gRPC leaves the id 0 out. oned refuses an id of another type.
+    let id = call
+        .parameters
+        .get(1)
+        .filter(|id| **id != Value::Text(String::new()));
+    let of_one = [id.cloned().unwrap_or(Value::Int(0)), Value::Bool(decrypts)];
     let parameters = if call.method == "one.datastore.info" {
         &of_one[..]
     } else {

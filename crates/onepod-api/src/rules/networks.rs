@@ -13,9 +13,9 @@ const NO_VM: &str = "-1";
 const TEMPLATE: usize = 2;
 
 pub(super) async fn check_range(filter: &Filter, call: &mut Call) -> Result<(), Failure> {
-    // A tenant does not see the leases on hold.
-    let session = filter.oned.session_of_oneadmin().await?;
-    let network = filter.oned.info("vn", &session, call.int(1)).await?;
+    // The first answer shows that the caller may know the network, and the second has the leases on hold.
+    filter.oned.info("vn", call.session(), call.int(1)).await?;
+    let network = filter.oned.info_for_oneadmin("vn", call.int(1)).await?;
     let ranges = network.children_at("AR_POOL");
     if !ranges.iter().any(has_held_lease) {
         return Ok(());

@@ -8,7 +8,7 @@ use crate::oned::Oned;
 use crate::template;
 
 /// The last words of the methods that take a template.
-const WITH_TEMPLATE: [&str; 19] = [
+const WITH_TEMPLATE: [&str; 22] = [
     "allocate",
     "update",
     "instantiate",
@@ -25,6 +25,9 @@ const WITH_TEMPLATE: [&str; 19] = [
     "update_ar",
     "reserve",
     "hold",
+    "release",
+    "deploy",
+    "vlan",
     "roleadd",
     "roleupdate",
     "quota",

@@ -91,6 +91,13 @@ async fn a_tenant_changes_accounts_only_within_its_rights() {
 }
 
 #[tokio::test]
+async fn an_outdated_password_of_oneadmin_is_not_blamed_on_the_caller() {
+    let bed = Bed::start_with(|config| std::fs::write(&config.one_auth, "oneadmin:outdated").unwrap()).await;
+    let change = call("one.user.passwd", TENANT, &[Value::Int(5), text("new")]);
+    assert!(bed.post("", change.to_xml().as_bytes()).await.0.contains(" 503 "));
+}
+
+#[tokio::test]
 async fn only_a_server_lends_a_group() {
     let cases: &[(_, _, &[_], _)] = &[
         ("serveradmin:ada:100:token", "one.vm.info", &[], PASSES),
@@ -243,6 +250,12 @@ async fn oned_gets_only_what_it_can_process() {
             INVALID,
         ),
         (TENANT, "one.vm.update", &with("<T><A>]]&gt;</A></T>"), INVALID),
+        (
+            TENANT,
+            "one.vn.release",
+            &with("<T><LEASES><IP><![CDATA[a]]></IP></LEASES></T>"),
+            PASSES,
+        ),
         (TENANT, "one.vm.update", &with("<T><A>"), INVALID),
         (
             TENANT,
