@@ -103,7 +103,7 @@ fn set(draft: &mut Draft<'_>, key: &str, declared: &Vector, found: Option<&Vecto
             ));
         }
     }
-    // 7.4.0 crashes if an attribute that NICs inherit changes: `trigger_updatevnet` does not find the virtual machine -1.
+    // The API's filter would refuse most other changes, and the plan should say so first.
     if !ranges::held(existing).is_empty() && differing.keys().any(|name| name != "SIZE") {
         draft.fail(format!("only the SIZE of {key} can change while it has held addresses: release them first, and hold them again afterwards"));
     }
