@@ -260,7 +260,7 @@ fn the_release_works_in_a_namespace_that_denies_everything_else() {
     {
         let objects = render(&values);
         let mut policies = policies(&objects);
-        if policies.is_empty() {
+        if values["networkPolicy"]["enabled"] == false {
             continue;
         }
         // Pods without a policy of the chart need one of the administrator: other clients, and the operator's database.
@@ -291,7 +291,7 @@ fn the_api_proxy_has_the_clients_of_the_front_end() {
         values["apiProxy"] = json!({"enabled": true});
         let objects = render(&values);
         let policies = policies(&objects);
-        if policies.is_empty() {
+        if values["networkPolicy"]["enabled"] == false {
             continue;
         }
         let wrong = wrong(&flows, &objects, &policies);

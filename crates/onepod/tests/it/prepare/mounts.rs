@@ -224,6 +224,7 @@ fn refuses_a_mounted_oned_conf_without_the_settings() {
             "oned.conf is mounted into the pod",
             "HOSTNAME, DB/BACKEND",
             "config.oned of the chart",
+            "PORT = \"12633\", LISTEN_ADDRESS = \"127.0.0.1\"",
         ];
         assert_contains(&text, &parts);
     }
@@ -233,7 +234,8 @@ fn refuses_a_mounted_oned_conf_without_the_settings() {
 #[test]
 fn uses_a_mounted_oned_conf_that_matches_the_settings() {
     let front = front();
-    let content = "HOSTNAME = \"one\"\nLOG = [ SYSTEM = \"file\" ]\nDB = [ BACKEND = \"sqlite\" ]\n# mine\n";
+    let content = "HOSTNAME = \"one\"\nLOG = [ SYSTEM = \"file\" ]\nDB = [ BACKEND = \"sqlite\" ]\n\
+                   PORT = 12633\nLISTEN_ADDRESS = 127.0.0.1\n# mine\n";
     put_mounted(&front, "oned.conf", content);
     start(&front, &[ONED], |root| {
         let mounted = fs::read_to_string(root.join("etc/one/oned.conf")).unwrap();

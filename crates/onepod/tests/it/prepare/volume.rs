@@ -139,7 +139,7 @@ async fn configuration_of_an_older_image_does_not_survive() {
     front.prepare(&[]).await.unwrap();
     assert!(!old.parent().unwrap().exists());
     let configuration = fs::read_to_string(front.paths.oned_conf()).unwrap();
-    assert!(!configuration.contains("PORT = 1"), "{configuration}");
+    assert!(!configuration.contains("PORT = 1\n"), "{configuration}");
 }
 
 // A kill during oned's first start leaves this state, and oned never starts again by itself.
