@@ -106,7 +106,11 @@ async fn respond(
         .await
     {
         Ok(read) => read,
-        Err(error @ BodyError::TooLarge(_)) => return Ok(refusal(StatusCode::PAYLOAD_TOO_LARGE, &error)),
+        Err(error @ BodyError::TooLarge(_)) => {
+            let reason =
+                format!("{error} The operator can raise the limit with MESSAGE_SIZE in config.oned.");
+            return Ok(refusal(StatusCode::PAYLOAD_TOO_LARGE, &reason));
+        }
         Err(error @ BodyError::NoMemory) => return Ok(refusal(StatusCode::SERVICE_UNAVAILABLE, &error)),
         Err(error @ BodyError::Timeout) => return Ok(refusal(StatusCode::REQUEST_TIMEOUT, &error)),
         Err(error @ BodyError::Broken(_)) => return Err(error.into()),

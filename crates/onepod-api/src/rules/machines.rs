@@ -47,7 +47,7 @@ pub(super) async fn check_backup_job(oned: &Oned, call: &Call) -> Result<(), Fai
                 Failure::Refused { message, .. } => Failure::Refused {
                     code: code::AUTHORIZATION,
                     message: format!(
-                        "Remove VM {vm} from BACKUP_VMS, because you must be able to manage it. {message}"
+                        "Remove VM {vm} from BACKUP_VMS, or unlock it: it must exist, and you must be able to manage it. {message}"
                     ),
                 },
                 other => other,

@@ -33,8 +33,8 @@ pub(super) async fn check_range(filter: &Filter, call: &mut Call) -> Result<(), 
         let differs = |name: &&String| old.find(name).map(|value| &value.text) != new.get(*name);
         if let Some(name) = filter.config.inherited_by_nics.iter().find(differs) {
             return Err(Failure::invalid(format!(
-                "{name} cannot be changed or left out while address range {id} has a lease on hold. Release that lease with \
-                 `onevnet release`, update the range, and hold the lease again."
+                "{name} cannot be changed or left out while address range {id} has a lease on hold. Repeat its value, or \
+                 release that lease with `onevnet release`, update the range, and hold the lease again."
             )));
         }
     }

@@ -81,10 +81,7 @@ async fn a_request_past_the_limit_is_refused_before_it_has_arrived() {
     );
     let (head, body) = bed.exchange(announced.as_bytes()).await;
     assert!(head.starts_with("HTTP/1.1 413"), "{head}");
-    assert_eq!(
-        body,
-        b"The request is longer than 1048576 bytes, and was not executed.\n"
-    );
+    assert!(body.starts_with(b"The request is longer than 1048576 bytes, and was not executed."));
 
     let chunk = format!("80000\r\n{}\r\n", "a".repeat(0x80000));
     let chunked = format!(
