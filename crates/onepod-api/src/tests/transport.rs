@@ -176,15 +176,15 @@ async fn each_call_of_a_series_passes_the_rules() {
     assert_eq!(flags, ["1", "0", "1"]);
     assert!(!answer.contains("the key") && bed.received("one.user.allocate").is_empty());
 
+    let answer = series(&[
+        ("no.such.method", &[]),
+        ("system.multicall", &[]),
+        ("one.vm.lock", &[]),
+    ])
+    .await;
     assert!(
-        series(&[("no.such.method", &[]), ("one.vm.lock", &[])])
-            .await
-            .contains("<fault>")
+        answer.matches("faultCode").count() == 2 && !answer.contains("<fault>"),
+        "{answer}"
     );
-    assert!(
-        series(&[("one.vm.lock", &[]), ("system.multicall", &[])])
-            .await
-            .contains("<fault>")
-    );
-    assert!(bed.received("one.vm.lock").is_empty());
+    assert!(bed.received("system.multicall").is_empty() && bed.received("one.vm.lock").len() == 1);
 }

@@ -1,5 +1,5 @@
 //! `system.multicall`. Its calls pass the filter one by one, because a rule must see what the earlier ones have changed. As in oned's
-//! library, the first fault ends the series and becomes its answer, so the results are held back until the end.
+//! library, a fault takes the place of its call's result, and the series goes on.
 
 use std::net::IpAddr;
 
@@ -25,22 +25,27 @@ const START: &str =
 const END: &str = "</data></array></value></param></params></methodResponse>\n";
 
 pub(super) async fn pass(filter: &Filter, series: Call, client: IpAddr) -> Result<AnswerBody, Failure> {
-    let Some(calls) = calls_of(series) else {
+    let malformed = || {
         let expected =
             "system.multicall takes one array of structs with methodName and params, and cannot be nested";
-        return Ok(fault(TYPE_ERROR, expected.to_owned()));
+        fault(TYPE_ERROR, expected.to_owned())
+    };
+    let Ok([Value::Array(items)]) = <[Value; 1]>::try_from(series.parameters) else {
+        return Ok(malformed());
     };
     let mut results = Results {
         xml: START.into(),
         charge: Charge::default(),
     };
-    for (earlier, call) in calls.into_iter().enumerate() {
-        let mut body = super::pass(filter, call, client)
-            .await
-            .map_err(|failure| match failure {
-                Failure::NotExecuted(cause) if earlier > 0 => Failure::Unanswered(cause),
-                other => other,
-            })?;
+    for (earlier, item) in items.into_iter().enumerate() {
+        let answer = match call_in(item) {
+            Some(call) => super::pass(filter, call, client).await,
+            None => Ok(malformed()),
+        };
+        let mut body = answer.map_err(|failure| match failure {
+            Failure::NotExecuted(cause) if earlier > 0 => Failure::Unanswered(cause),
+            other => other,
+        })?;
         let start = results.xml.len();
         while let Some(frame) = body.frame().await {
             let data = frame
@@ -60,10 +65,12 @@ pub(super) async fn pass(filter: &Filter, series: Call, client: IpAddr) -> Resul
             }
         }
         let answer = results.xml.split_off(start);
-        let Some(value) = value_of(&answer) else {
-            return Ok(Bytes::from(answer).into());
+        let parts: [&[u8]; 3] = match (content(&answer, "param"), content(&answer, "fault")) {
+            (Some(value), _) => [b"<value><array><data>", value, b"</data></array></value>"],
+            (None, Some(fault)) => [b"", fault, b""],
+            (None, None) => return Err(Failure::Unanswered("its answer is not XML-RPC".into())),
         };
-        for part in [b"<value><array><data>", value, b"</data></array></value>"] {
+        for part in parts {
             results.xml.extend_from_slice(part);
         }
     }
@@ -83,29 +90,23 @@ impl AsRef<[u8]> for Results {
     }
 }
 
-fn calls_of(series: Call) -> Option<Vec<Call>> {
-    let Ok([Value::Array(items)]) = <[Value; 1]>::try_from(series.parameters) else {
+fn call_in(item: Value) -> Option<Call> {
+    let Value::Struct(mut members) = item else {
         return None;
     };
-    let call = |item| {
-        let Value::Struct(mut members) = item else {
-            return None;
-        };
-        members.sort_by(|(first, _), (second, _)| first.cmp(second));
-        match <[_; 2]>::try_from(members).ok()? {
-            [(first, Value::Text(method)), (second, Value::Array(parameters))]
-                if first == "methodName" && second == "params" && method != METHOD =>
-            {
-                Some(Call { method, parameters })
-            }
-            _ => None,
+    members.sort_by(|(first, _), (second, _)| first.cmp(second));
+    match <[_; 2]>::try_from(members).ok()? {
+        [(first, Value::Text(method)), (second, Value::Array(parameters))]
+            if first == "methodName" && second == "params" && method != METHOD =>
+        {
+            Some(Call { method, parameters })
         }
-    };
-    items.into_iter().map(call).collect()
+        _ => None,
+    }
 }
 
-/// The `<value>` of an answer, or `None` if the answer is a fault.
-fn value_of(answer: &[u8]) -> Option<&[u8]> {
-    let (start, end) = (b"<param>", b"</param>");
-    answer.get(memmem::find(answer, start)? + start.len()..memmem::rfind(answer, end)?)
+/// What stands in the element of this name, of which an answer has at most one.
+fn content<'a>(answer: &'a [u8], name: &str) -> Option<&'a [u8]> {
+    let (start, end) = (format!("<{name}>"), format!("</{name}>"));
+    answer.get(memmem::find(answer, start.as_bytes())? + start.len()..memmem::rfind(answer, end.as_bytes())?)
 }
