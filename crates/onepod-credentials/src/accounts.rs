@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use one_objects::vm;
+use one_objects::{MERGE, vm};
 use one_xmlrpc::Argument::{Int, Text};
 use one_xmlrpc::{Client, Element, Endpoint, UserRef};
 use onepod_database::key_exposure;
@@ -24,8 +24,6 @@ const PAGE_SIZE: usize = 200;
 
 const ADMINISTRATORS: &str = "0";
 
-/// Of `one.user.update`.
-const MERGE: i32 = 1;
 /// The values of `one.user.login` for a token's lifetime, and for all groups of its user.
 const REVOKED: i32 = 0;
 const ALL_GROUPS: i32 = -1;
