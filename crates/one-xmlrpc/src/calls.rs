@@ -51,6 +51,24 @@ impl Client {
             .await
     }
 
+    /// `one.user.login`: gives a user this token, without an end and for all groups of that user.
+    pub async fn add_login_token(&self, user: &str, token: &str) -> Result<(), Error> {
+        const WITHOUT_END: i32 = -1;
+        self.set_token_lifetime(user, token, WITHOUT_END).await
+    }
+
+    /// The same call to revoke a token.
+    pub async fn revoke_login_token(&self, user: &str, token: &str) -> Result<(), Error> {
+        self.set_token_lifetime(user, token, 0).await
+    }
+
+    async fn set_token_lifetime(&self, user: &str, token: &str, seconds: i32) -> Result<(), Error> {
+        use Argument::{Int, Text};
+        const ALL_GROUPS: i32 = -1;
+        let arguments = [Text(user), Text(token), Int(seconds), Int(ALL_GROUPS)];
+        self.execute("one.user.login", &arguments).await
+    }
+
     /// `one.zone.raftstatus`: the state of this oned in its zone. Followers answer for themselves.
     pub async fn raft_state(&self) -> Result<raft::State, Error> {
         Ok(self.raft_status().await?.state)

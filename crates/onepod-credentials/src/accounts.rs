@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::user::is_server_driver;
 use one_objects::{MERGE, vm};
 use one_xmlrpc::Argument::{Int, Text};
 use one_xmlrpc::{Client, Element, Endpoint, UserRef};
@@ -23,10 +24,6 @@ use onepod_status::checks::AccountsView;
 const PAGE_SIZE: usize = 200;
 
 const ADMINISTRATORS: &str = "0";
-
-/// The values of `one.user.login` for a token's lifetime, and for all groups of its user.
-const REVOKED: i32 = 0;
-const ALL_GROUPS: i32 = -1;
 
 /// A guest in these states gets a new token for OneGate when it boots.
 const STATES_WITHOUT_TOKEN: [vm::State; 3] = [vm::State::Done, vm::State::Poweroff, vm::State::Undeployed];
@@ -78,8 +75,7 @@ pub async fn replace_tokens(user: i32, client: &Client) -> Result<String, one_xm
     let name = document.text_at("NAME");
     let tokens: Vec<_> = weak_login_tokens(&document, jiff::Timestamp::now().as_second()).collect();
     for token in &tokens {
-        let arguments = [Text(name), Text(token), Int(REVOKED), Int(ALL_GROUPS)];
-        client.execute("one.user.login", &arguments).await?;
+        client.revoke_login_token(name, token).await?;
     }
     let fate = if has_weak_token_password(&document) {
         replace_token_password(user, client).await?;
@@ -112,7 +108,7 @@ async fn read_users(rows: Rows<'_>) -> Result<AccountsView, BoxError> {
 fn note_user(id: i32, user: &Element, now: i64, view: &mut AccountsView) {
     let groups = user.children_at("GROUPS");
     let is_administrator = groups.iter().any(|group| group.text == ADMINISTRATORS);
-    if user.text_at("AUTH_DRIVER").starts_with("server_") && !is_administrator {
+    if is_server_driver(user.text_at("AUTH_DRIVER")) && !is_administrator {
         view.tenants_with_server_driver.push(id);
     }
     if has_weak_token_password(user) {
@@ -214,6 +210,7 @@ mod tests {
             format!("{server}<GROUPS><ID>100</ID></GROUPS>"),
             format!("{server}{administrator}"),
             format!("<NAME>{LINK_USER}</NAME>{administrator}{}", login(&weak, -1)),
+            "<AUTH_DRIVER>serverless</AUTH_DRIVER>".to_owned(),
         ];
         let mut view = AccountsView::default();
         for (id, user) in (0..).zip(users) {
@@ -226,7 +223,7 @@ mod tests {
         }
         assert_eq!(view.weak_login_tokens, [1, 2]);
         assert_eq!(view.weak_token_passwords, [2]);
-        assert_eq!(view.tenants_with_server_driver, [3]);
+        assert_eq!(view.tenants_with_server_driver, [3, 6]);
         assert!(view.is_link_token_weak);
     }
 }

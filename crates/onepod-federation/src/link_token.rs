@@ -7,7 +7,6 @@
 //! 2. A slave that finds this token in its database notes that in its entry of the master's list of zones.
 //! 3. When all slaves have done so, the master revokes the old token. A slave whose link has it then logs in with the new one.
 
-use one_xmlrpc::Argument::{Int, Text};
 use one_xmlrpc::{Client, Element, Error};
 use onepod_database::federation as local;
 use onepod_os::error::BoxError;
@@ -17,11 +16,6 @@ use onepod_settings::federation::LINK_USER;
 use onepod_settings::{Secret, Settings};
 
 use crate::registry::{HAS_NEW_TOKEN, Zone};
-
-/// The values of `one.user.login` for a token's lifetime, and for all groups of its user.
-const WITHOUT_END: i32 = -1;
-const REVOKED: i32 = 0;
-const ALL_GROUPS: i32 = -1;
 
 /// The tokens of the link user.
 #[derive(Default)]
@@ -55,7 +49,7 @@ impl Tokens {
             return Ok(own);
         }
         let new = Secret::new(token::generate());
-        set_lifetime(master, &new, WITHOUT_END).await?;
+        master.add_login_token(LINK_USER, new.expose()).await?;
         Ok(new)
     }
 
@@ -79,18 +73,8 @@ impl Tokens {
             return Ok(false);
         }
         for old in &self.of_oned {
-            set_lifetime(master, old, REVOKED).await?;
+            master.revoke_login_token(LINK_USER, old.expose()).await?;
         }
         Ok(true)
     }
-}
-
-async fn set_lifetime(master: &Client, token: &Secret, seconds: i32) -> Result<(), Error> {
-    let arguments = [
-        Text(LINK_USER),
-        Text(token.expose()),
-        Int(seconds),
-        Int(ALL_GROUPS),
-    ];
-    master.execute("one.user.login", &arguments).await
 }
