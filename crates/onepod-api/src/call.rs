@@ -1,9 +1,10 @@
 //! A call and its possible ends, whichever protocol has carried it. The fields of a gRPC request have the order of XML-RPC's parameters.
 
+use std::error::Error;
 use std::fmt::Display;
 
 use one_xmlrpc::{Answer, Call, Value};
-use onepod_os::error::BoxError;
+use onepod_os::error::{BoxError, explained, with_causes};
 
 /// oned's error codes (`enum ErrorCode` in `include/Request.h`).
 pub(crate) mod code {
@@ -138,6 +139,10 @@ pub(crate) enum Failure {
 }
 
 impl Failure {
+    pub(crate) fn unanswered(error: impl Error + Send + Sync + 'static) -> Self {
+        Self::Unanswered(explained(with_causes(&error), error))
+    }
+
     pub(crate) fn invalid(message: impl Into<String>) -> Self {
         Self::Refused {
             code: code::INVALID,

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use one_objects::user::is_server_driver;
 use one_objects::xml::Element;
 use sha2::{Digest as _, Sha256};
 
@@ -70,11 +71,6 @@ impl Caller {
     pub(crate) fn is_member_of(&self, group: i64) -> bool {
         self.groups.contains(&group)
     }
-}
-
-/// Whether users of this driver act for other users (`UserPool::SERVER_AUTH`).
-pub(crate) fn is_server_driver(driver: &str) -> bool {
-    driver.starts_with("server")
 }
 
 /// The parts of a session that oned reads as `SERVER:USER:GROUP:TOKEN`, if its first name is that of a server.

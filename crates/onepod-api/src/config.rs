@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use oned_conf::Document;
 use onepod_os::error::{BoxError, Explain as _};
@@ -13,8 +14,9 @@ use onepod_settings::vendor::keys::{self, Key};
 
 use crate::rules::Release;
 
-/// oned's default.
+/// oned's defaults. The timeout is in seconds.
 const MAX_CONN: usize = 15;
+const KEEPALIVE_TIMEOUT: usize = 15;
 
 /// In bytes: twice what MariaDB takes in a statement by default. oned's own default of 1 GiB would let one client fill the pod's memory.
 const MAX_REQUEST_SIZE: usize = 32 << 20;
@@ -27,6 +29,8 @@ pub struct Config {
     pub(crate) release: Release,
     /// How many calls oned serves at a time by XML-RPC.
     pub(crate) max_calls: usize,
+    /// How long oned waits for the request of a new connection.
+    pub(crate) idle_timeout: Duration,
     /// In bytes.
     pub(crate) max_request_size: usize,
     /// The attributes that a network passes on to the interfaces of VMs.
@@ -64,6 +68,9 @@ impl Config {
             grpc: keys::GRPC_PORT.read(&oned).map(|_| route(api::GRPC)),
             release: Release::parse(&files::read_text(&paths.release())?.unwrap_or_default()),
             max_calls: number(keys::API_MAX_CALLS).unwrap_or(MAX_CONN),
+            idle_timeout: Duration::from_secs(
+                number(keys::API_IDLE_TIMEOUT).unwrap_or(KEEPALIVE_TIMEOUT) as u64
+            ),
             max_request_size: number(keys::API_MAX_REQUEST_SIZE).unwrap_or(MAX_REQUEST_SIZE),
             inherited_by_nics: list(keys::VNET_INHERITED),
             secrets_of_datastores: list(keys::DATASTORE_ENCRYPTED),

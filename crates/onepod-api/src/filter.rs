@@ -51,7 +51,7 @@ pub(crate) trait Forward {
 impl Filter {
     pub(crate) fn new(config: Config, traffic: Option<Traffic>) -> Self {
         Self {
-            oned: Oned::new(config.xmlrpc.oned, config.one_auth.clone()),
+            oned: Oned::new(&config),
             budget: Budget::new(config.max_request_size),
             xmlrpc_turns: Turns::new(config.max_calls),
             grpc_turns: Turns::new(MAX_GRPC_CALLS),

@@ -9,7 +9,7 @@ use http_body_util::channel::{Channel, Sender};
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt as _, Empty};
 use hyper::body::{Frame, Incoming};
-use hyper::header::{CONTENT_TYPE, HeaderValue, TE};
+use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response};
@@ -21,10 +21,10 @@ use tokio::time::timeout;
 
 use self::message::Message;
 use self::status::{Code, Status};
+use self::upstream::Upstream;
 use crate::budget::BodyError;
 use crate::call::{Failure, Outcome, Reply};
 use crate::filter::{Filter, Forward, Turn};
-use crate::oned::Upstream;
 use crate::port::{self, Client, Connection, WRITE_TIMEOUT};
 
 mod message;
@@ -32,6 +32,7 @@ mod methods;
 pub mod protobuf;
 mod services;
 pub mod status;
+pub(crate) mod upstream;
 
 const MAX_CONNECTIONS: usize = 256;
 
@@ -47,9 +48,6 @@ const MAX_MESSAGE_SIZE: usize = 4 << 20;
 /// In bytes: how much of one request or answer may wait in the filter.
 const WINDOW_SIZE: u32 = 128 << 10;
 
-/// The largest window of HTTP/2. All calls share a connection to oned, and no slow client may hold up the others there.
-const MAX_WINDOW_SIZE: u32 = u32::MAX / 2;
-
 /// In bytes: the default size of a frame of HTTP/2.
 const PIECE_SIZE: usize = 16 << 10;
 
@@ -59,12 +57,7 @@ pub(crate) async fn serve(filter: &Arc<Filter>) {
     let Some(route) = &filter.config.grpc else {
         return;
     };
-    let upstream = Upstream::new(route.oned, |client| {
-        client
-            .http2_only(true)
-            .http2_initial_stream_window_size(WINDOW_SIZE)
-            .http2_initial_connection_window_size(MAX_WINDOW_SIZE)
-    });
+    let upstream = Upstream::new(route.oned);
     let open = OpenConnections::within_descriptors(MAX_CONNECTIONS, DESCRIPTOR_SHARE);
     let serve = |connection| serve_connection(Arc::clone(filter), upstream.clone(), connection);
     port::mirror(route, open, serve).await;
@@ -163,13 +156,9 @@ struct Answer {
 
 impl Answer {
     async fn ask(upstream: &Upstream, path: &str, frame: Bytes) -> Result<Self, Failure> {
-        let head = upstream
-            .post(path)
-            .header(CONTENT_TYPE, GRPC)
-            .header(TE, "trailers");
-        let mut response = upstream.send(head, frame).await?;
+        let mut response = upstream.send(path, frame).await?;
         let first = response.body_mut().frame().await.transpose();
-        let first = first.map_err(|error| Failure::Unanswered(error.into()))?;
+        let first = first.map_err(Failure::unanswered)?;
         Ok(Self { response, first })
     }
 

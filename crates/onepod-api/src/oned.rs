@@ -1,83 +1,59 @@
-//! The connections to oned, and the questions that the filter asks there before it passes a call on.
+//! oned's XML-RPC API, and the questions that the filter asks there before it passes a call on.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
-use hyper::header::{CONNECTION, CONTENT_TYPE};
+use hyper::client::conn::http1;
+use hyper::header::{CONNECTION, CONTENT_TYPE, HOST};
 use hyper::{Request, Response};
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::{Builder, Client};
-use hyper_util::rt::TokioExecutor;
+use hyper_util::rt::TokioIo;
 use one_objects::xml::Element;
 use one_xmlrpc::{Answer, Call, Value};
-use onepod_os::error::{BoxError, explained, with_causes};
+use onepod_os::error::BoxError;
 use onepod_settings::auth;
-use tokio::task::spawn_blocking;
+use tokio::task::{spawn_blocking, yield_now};
 
 use crate::call::{Failure, code};
+use crate::config::Config;
+use crate::connector::Connector;
 
-/// Sends requests to one of oned's ports.
-#[derive(Debug, Clone)]
-pub(crate) struct Upstream {
-    client: Client<HttpConnector, Full<Bytes>>,
-    pub(crate) address: SocketAddr,
-}
-
-impl Upstream {
-    pub(crate) fn new(address: SocketAddr, configure: impl FnOnce(&mut Builder) -> &mut Builder) -> Self {
-        let mut connector = HttpConnector::new();
-        connector.set_nodelay(true);
-        let client = configure(&mut Client::builder(TokioExecutor::new())).build(connector);
-        Self { client, address }
-    }
-
-    pub(crate) fn post(&self, path: &str) -> hyper::http::request::Builder {
-        Request::post(format!("http://{}{path}", self.address))
-    }
-
-    /// Returns when the head of the answer has arrived.
-    pub(crate) async fn send(
-        &self,
-        head: hyper::http::request::Builder,
-        body: Bytes,
-    ) -> Result<Response<Incoming>, Failure> {
-        let request = head.body(Full::new(body));
-        let request = request.map_err(|error| Failure::NotExecuted(error.into()))?;
-        self.client.request(request).await.map_err(|error| {
-            let was_sent = !error.is_connect();
-            let cause = explained(with_causes(&error), error);
-            if was_sent {
-                Failure::Unanswered(cause)
-            } else {
-                Failure::NotExecuted(cause)
-            }
-        })
-    }
-}
-
-/// oned's XML-RPC API.
 #[derive(Debug)]
 pub(crate) struct Oned {
-    upstream: Upstream,
+    connector: Connector,
     one_auth: PathBuf,
 }
 
 impl Oned {
-    pub(crate) fn new(address: SocketAddr, one_auth: PathBuf) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         Self {
-            // A kept connection would take one of the few that oned serves.
-            upstream: Upstream::new(address, |client| client.pool_max_idle_per_host(0)),
-            one_auth,
+            connector: Connector::new(config.xmlrpc.oned, config.idle_timeout),
+            one_auth: config.one_auth.clone(),
         }
     }
 
+    /// Returns when the head of the answer has arrived.
     pub(crate) async fn send(&self, call: &Call) -> Result<Response<Incoming>, Failure> {
-        let head = self.upstream.post("/RPC2");
-        let head = head.header(CONTENT_TYPE, "text/xml").header(CONNECTION, "close");
-        self.upstream.send(head, call.to_xml().into()).await
+        let prepared = async {
+            let request = Request::post("/RPC2")
+                .header(HOST, "localhost")
+                .header(CONTENT_TYPE, "text/xml")
+                .header(CONNECTION, "close")
+                .body(Full::new(Bytes::from(call.to_xml())))?;
+            let stream = TokioIo::new(self.connector.connect().await?);
+            let (sender, connection) = http1::handshake(stream).await?;
+            tokio::spawn(connection);
+            Ok((request, sender))
+        };
+        let (request, mut sender) = prepared.await.map_err(Failure::NotExecuted)?;
+        let open_spare = async {
+            // The request leaves first, and oned then works on both.
+            yield_now().await;
+            self.connector.open_spare();
+        };
+        let (response, ()) = tokio::join!(sender.send_request(request), open_spare);
+        response.map_err(Failure::unanswered)
     }
 
     /// Makes a call of the filter's own. Its failure is that of the client's call, which has not been sent.

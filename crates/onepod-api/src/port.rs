@@ -119,7 +119,7 @@ async fn listen(route: &Route) -> io::Result<TcpListener> {
 
 /// Linux lets sockets with `SO_REUSEADDR` share an address until one of them listens (socket(7)). Unlike a connection, this look costs
 /// oned nothing, and it cannot keep oned from binding.
-fn has_listener(address: SocketAddr) -> bool {
+pub(crate) fn has_listener(address: SocketAddr) -> bool {
     bind(address).is_err()
 }
 

@@ -17,6 +17,8 @@ mod machines;
 mod networks;
 mod text;
 
+pub(crate) use images::Import;
+
 /// The methods, where `*` stands for every change; the first release without the flaw; and what the filter does until then.
 #[rustfmt::skip]
 const RULES: &[(&[&str], Release, Rule)] = &[
@@ -88,7 +90,7 @@ pub(crate) struct Decision<'a> {
     creates_user: bool,
     leases: Option<MutexGuard<'a, ()>>,
     statement: Option<Announcement>,
-    import: Option<images::Import>,
+    import: Option<Import>,
 }
 
 impl Decision<'_> {
@@ -153,7 +155,7 @@ async fn apply_one<'a>(
                 networks::check_range(filter, call).await?;
             }
         }
-        Rule::AnnounceImport => decision.import = images::Import::announce(filter, call).await?,
+        Rule::AnnounceImport => decision.import = Import::announce(filter, call).await?,
         Rule::AnnounceStatement => {
             if let Some(traffic) = &filter.traffic
                 && filter.caller(call.session()).await?.is_oneadmin()

@@ -129,6 +129,7 @@ impl Bed {
             grpc: None,
             release: Release(7, 4, 0),
             max_calls: 2,
+            idle_timeout: DEADLINE,
             max_request_size: MAX_REQUEST_SIZE,
             inherited_by_nics: vec!["DNS".to_owned()],
             secrets_of_datastores: vec!["RESTIC_PASSWORD".to_owned()],

@@ -169,7 +169,7 @@ impl Forward for &Oned {
             ));
         }
         let begun = AnswerBody::begin(response.into_body(), call.is_change()).await;
-        begun.map_err(|error| Failure::Unanswered(error.into()))
+        begun.map_err(Failure::unanswered)
     }
 }
 

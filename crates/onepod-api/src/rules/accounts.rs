@@ -1,12 +1,13 @@
 //! Rules about users, their drivers and their tokens.
 
 use one_objects::MERGE;
+use one_objects::user::is_server_driver;
 use one_xmlrpc::{Call, Value};
 use onepod_os::token;
 
 use super::unless_administrator;
 use crate::call::{Failure, Parameters as _};
-use crate::caller::{Caller, Delegation, is_server_driver};
+use crate::caller::{Caller, Delegation};
 use crate::oned::Oned;
 
 /// For their users, the password holds the name in the directory.

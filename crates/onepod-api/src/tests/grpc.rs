@@ -5,7 +5,7 @@ use hyper::server::conn::http2;
 use hyper_util::rt::TokioExecutor;
 
 use super::*;
-use crate::oned::Upstream;
+use crate::grpc::upstream::Upstream;
 use crate::protobuf::{self, Wire};
 use crate::status::Code;
 
@@ -34,13 +34,13 @@ async fn calls_pass_the_same_rules() {
     tokio::spawn(echo(listener));
     let _bed = Bed::start_with(|config| config.grpc = Some(grpc)).await;
     wait_for_port(public, true).await;
-    let client = Upstream::new(public, |client| client.http2_only(true));
+    let client = Upstream::new(public);
     let request = |fields: &[(u64, Wire<'_>)]| {
         protobuf::frame([&[(1, Wire::Bytes(TENANT.as_bytes()))], fields].concat())
     };
     let send = async |path: &str, frame: &[u8]| {
         let (head, body) = client
-            .send(client.post(path), frame.to_vec().into())
+            .send(path, frame.to_vec().into())
             .await
             .unwrap()
             .into_parts();

@@ -273,3 +273,19 @@ async fn oned_gets_only_what_it_can_process() {
     ];
     expect(&Bed::start().await, cases).await;
 }
+
+#[tokio::test]
+async fn no_import_stays_announced_after_its_call_or_a_kill() {
+    let mut folder = None;
+    let bed = Bed::start_with(|config| {
+        std::fs::create_dir(&config.imports).unwrap();
+        std::fs::write(config.imports.join("left"), "PATH = http://mirror/a").unwrap();
+        folder = Some(config.imports.clone());
+    })
+    .await;
+    let answer = bed
+        .call("one.image.allocate", ONEADMIN, &[text("PATH = http://mirror/b")])
+        .await;
+    assert_eq!(answer, Answer::Done(Value::Int(42)));
+    assert_eq!(std::fs::read_dir(folder.unwrap()).unwrap().count(), 0);
+}

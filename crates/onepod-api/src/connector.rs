@@ -1,0 +1,132 @@
+//! Connections to oned's XML-RPC port. oned serves one call on each, and first starts a thread and a server for it. One connection is
+//! therefore opened ahead, so that the next call does not wait for this.
+
+use std::io;
+use std::net::{self, SocketAddr};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use rustix::io::Errno;
+use rustix::net::{AddressFamily, SocketFlags, SocketType, connect, socket_with};
+use tokio::net::TcpStream;
+
+use crate::port::has_listener;
+
+/// A spare connection is used in this part of oned's timeout, so that oned never closes one while a call is on its way.
+const PART_OF_TIMEOUT: u32 = 3;
+
+#[derive(Debug)]
+pub(crate) struct Connector {
+    address: SocketAddr,
+    lifetime: Duration,
+    spare: Mutex<Option<(Instant, net::TcpStream)>>,
+}
+
+impl Connector {
+    /// oned closes a connection without a request after `idle_timeout`.
+    pub(crate) fn new(address: SocketAddr, idle_timeout: Duration) -> Self {
+        Self {
+            address,
+            lifetime: idle_timeout / PART_OF_TIMEOUT,
+            spare: Mutex::default(),
+        }
+    }
+
+    /// The spare connection comes first, so it never keeps a call from one of oned's `MAX_CONN`.
+    pub(crate) async fn connect(&self) -> io::Result<TcpStream> {
+        let spare = self.spare().take();
+        let stream = match spare.filter(|(opened, stream)| self.is_usable(*opened, stream)) {
+            Some((_, stream)) => TcpStream::from_std(stream)?,
+            None => TcpStream::connect(self.address).await?,
+        };
+        stream.set_nodelay(true)?;
+        Ok(stream)
+    }
+
+    /// Does not wait. After a failure, the next call connects by itself, and reports the cause.
+    pub(crate) fn open_spare(&self) {
+        let mut spare = self.spare();
+        if spare.is_none() {
+            *spare = begin_connection(self.address)
+                .ok()
+                .map(|stream| (Instant::now(), stream));
+        }
+    }
+
+    /// An oned that has closed its port is about to exit, and might take the call with it.
+    fn is_usable(&self, opened: Instant, stream: &net::TcpStream) -> bool {
+        let is_silent = |error: io::Error| error.kind() == io::ErrorKind::WouldBlock;
+        opened.elapsed() < self.lifetime
+            && stream.peer_addr().is_ok()
+            && stream.peek(&mut [0]).is_err_and(is_silent)
+            && has_listener(self.address)
+    }
+
+    fn spare(&self) -> MutexGuard<'_, Option<(Instant, net::TcpStream)>> {
+        self.spare.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn begin_connection(address: SocketAddr) -> io::Result<net::TcpStream> {
+    let family = if address.is_ipv4() {
+        AddressFamily::INET
+    } else {
+        AddressFamily::INET6
+    };
+    let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
+    let socket = socket_with(family, SocketType::STREAM, flags, None)?;
+    match connect(&socket, &address) {
+        Ok(()) | Err(Errno::INPROGRESS) => Ok(socket.into()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    const NEVER: Duration = Duration::from_hours(1);
+
+    /// oned's port, and its end of the spare connection.
+    async fn with_spare(idle_timeout: Duration) -> (Connector, TcpListener, TcpStream) {
+        let oned = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let connector = Connector::new(oned.local_addr().unwrap(), idle_timeout);
+        connector.open_spare();
+        let (accepted, _) = oned.accept().await.unwrap();
+        (connector, oned, accepted)
+    }
+
+    #[tokio::test]
+    async fn a_spare_connection_serves_one_call_unless_it_is_old() {
+        for (idle_timeout, is_used) in [(NEVER, true), (Duration::ZERO, false)] {
+            let (connector, _oned, accepted) = with_spare(idle_timeout).await;
+            let (first, second) = (connector.connect().await, connector.connect().await);
+            let spare = accepted.peer_addr().unwrap();
+            assert_eq!(first.as_ref().unwrap().local_addr().unwrap() == spare, is_used);
+            assert_ne!(second.unwrap().local_addr().unwrap(), spare);
+        }
+    }
+
+    #[tokio::test]
+    async fn no_call_gets_a_connection_that_oned_has_closed() {
+        let (connector, _oned, accepted) = with_spare(NEVER).await;
+        let spare = accepted.peer_addr().unwrap();
+        drop(accepted);
+        // Returns when the end of the connection has arrived.
+        let (opened, stream) = connector.spare().take().unwrap();
+        let stream = TcpStream::from_std(stream).unwrap();
+        assert_eq!(stream.peek(&mut [0]).await.unwrap(), 0);
+        *connector.spare() = Some((opened, stream.into_std().unwrap()));
+        assert_ne!(connector.connect().await.unwrap().local_addr().unwrap(), spare);
+    }
+
+    #[tokio::test]
+    async fn an_oned_that_has_closed_its_port_gets_no_further_call() {
+        let (connector, oned, _accepted) = with_spare(NEVER).await;
+        drop(oned);
+        let error = connector.connect().await.unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
+    }
+}
