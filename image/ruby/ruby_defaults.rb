@@ -25,6 +25,8 @@ when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
+when %r{/tm/local/mvds\0}
+  ENV['BASH_ENV'] = '/usr/share/onepod/guard_saved_image.sh'
 when %r{/oneflow/oneflow-server\.rb\0}
   require '/usr/share/onepod/when_defined'
   require '/usr/share/onepod/service_lock'

@@ -280,7 +280,7 @@ groups:
         annotations:
           summary: A volume of {{ $labels.namespace }}/{{ $labels.pod }} is full
           description: >-
-            Virtual machines can start without their disks, or images, uploads or log lines are lost. For the volume:
+            Virtual machines cannot start or move, or images, uploads or log lines are lost. For the volume:
             "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
 
       # Showback, backups and the purge run once a day.

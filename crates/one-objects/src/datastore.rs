@@ -21,3 +21,7 @@ numbered! {
         _ => Other,
     }
 }
+
+/// The transfer drivers that copy a disk to its guest's host, and to the front-end while the guest has no host. The others leave it on
+/// their storage.
+pub const COPYING_DRIVERS: [&str; 2] = ["local", "ssh"];

@@ -18,10 +18,7 @@ const MIN_LOG_BYTES: u64 = 64 << 10;
 
 /// What happens when the volume of a directory has no space left. A warning has the first two, which are the worst.
 const IMPACTS: [(&str, &str); 4] = [
-    (
-        "/var/lib/one/vms",
-        "virtual machines can start without their disks",
-    ),
+    ("/var/lib/one/vms", "virtual machines cannot start or move"),
     ("/var/lib/one/datastores", "new images fail"),
     (LOG_DIRECTORY, "log lines are lost"),
     ("/var/tmp", "uploads fail"),
@@ -226,7 +223,7 @@ mod tests {
             warnings,
             [
                 "The volume of /var/lib/one/datastores, /var/lib/one/vms is full: 0 B of 1.0 GiB are free. Without space, virtual \
-             machines can start without their disks, and new images fail. Enlarge the volume or free space on it.",
+             machines cannot start or move, and new images fail. Enlarge the volume or free space on it.",
                 "The volume of /var/lib/one is nearly full: 1.0 GiB of 1.0 GiB and 50 of 1000 inodes are free. Enlarge the volume or \
              free space on it.",
             ]

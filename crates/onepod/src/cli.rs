@@ -12,8 +12,8 @@ use onepod_settings::schema::schema;
 use crate::commands::{
     CommandResult, EXIT_USAGE, advice, backup, check, cloud, discover, drill, dump, guard_image, host,
     import, inspect_image, layout, logs, move_in, preflight, print_error, print_verbatim, probe, proxy,
-    quiesce, recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh, ssh_key, status,
-    terminal, upload, verify, zone,
+    quiesce, recover, refresh, render, restart, restore, room, rotate, route, run, secrets, ssh, ssh_key,
+    status, terminal, upload, verify, zone,
 };
 
 mod help;
@@ -421,6 +421,9 @@ Examples:
         /// The image, or its first 64 KiB
         file: PathBuf,
     },
+    /// Print how many bytes of disks a directory can take
+    #[command(hide = true)]
+    Room { directory: PathBuf },
     /// Run the services of a services.toml without the start stages, to try it
     #[command(hide = true)]
     Supervise {
@@ -512,6 +515,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Run => block_on(run::run(None, paths)),
         Command::Supervise { services } => block_on(run::run(Some(services), paths)),
         Command::InspectImage { file } => inspect_image::run(&file),
+        Command::Room { directory } => room::run(&directory, &paths),
         Command::GuardImage(args) => block_on(guard_image::run(&args, &paths)),
         Command::Check(args) => check::run(&args, &paths),
         Command::Layout => block_on(layout::run(&paths)),

@@ -37,6 +37,7 @@ pub(crate) mod refresh;
 pub(crate) mod render;
 pub(crate) mod restart;
 pub(crate) mod restore;
+pub(crate) mod room;
 pub(crate) mod rotate;
 pub(crate) mod route;
 pub(crate) mod run;

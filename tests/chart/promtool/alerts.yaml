@@ -456,7 +456,7 @@ tests:
             exp_annotations:
               summary: A volume of NAMESPACE/FULLNAME-0 is full
               description: >-
-                Virtual machines can start without their disks, or images, uploads or log lines are lost. For the volume:
+                Virtual machines cannot start or move, or images, uploads or log lines are lost. For the volume:
                 "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
 
   - name: a backup that does not succeed

@@ -1,19 +1,18 @@
 //! Runs a script that writes a new image, ends it before it takes the last space of oned's volume, and removes what a failed one leaves.
 //!
-//! oned does not check the writes of its transfer scripts, so on a full volume a virtual machine starts without its disks. oned's own
+//! On a full volume, oned cannot write its transfer scripts, so no virtual machine starts or moves. oned's own
 //! check of a datastore's capacity does not prevent that: it knows neither concurrent imports nor the size of a compressed file.
 //! The guard therefore watches the free space instead of calculating it.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files::failed;
-use onepod_os::files::space::Space;
+use onepod_os::files::space::{self, Space};
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_os::process::reaper::{Exit, Reaper};
@@ -39,7 +38,7 @@ pub async fn run(script: &Path, image: u32, directory: &Path, paths: &Paths) -> 
     let mut stop = StopRequests::listen()?;
     let reaper = Reaper::start()?;
     fs::create_dir_all(directory).map_err(failed("create", directory))?;
-    let has_reserve = shares_volume_with_oned(directory, paths);
+    let has_reserve = space::has_reserve(directory, paths);
     if has_reserve && let Some(message) = shortage(directory) {
         return fail(message);
     }
@@ -66,14 +65,6 @@ pub async fn run(script: &Path, image: u32, directory: &Path, paths: &Paths) -> 
         let _ = marker.remove_with_files(&BTreeSet::new());
     }
     outcome
-}
-
-/// A datastore with a file system of its own may become full, because that harms nothing else.
-fn shares_volume_with_oned(directory: &Path, paths: &Paths) -> bool {
-    let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
-    [paths.data(), paths.vms()]
-        .iter()
-        .any(|own| device(own) == device(directory))
 }
 
 /// The message for the image's owner, if less than the reserve is free.

@@ -1,10 +1,8 @@
 //! What an administrator can do about an interrupted operation.
 //!
 //! `onevm recover` has three answers to the question how the operation ended (`LifeCycleManager::recover` and `retry`, the same in 7.0.2 and
-//! 7.4.0). Which one is right depends on what the driver had done, and only the hypervisor or the storage knows that. Two traps:
-//!
-//! - The driver `ssh` deletes the target before it moves disks (`remotes/tm/ssh/mv`). If they had arrived, `--retry` deletes the only copy.
-//! - `--retry` of a shutdown cuts the power, unless the virtual machine was to be terminated.
+//! 7.4.0). Which one is right depends on what the driver had done, and only the hypervisor or the storage knows that. `--retry` of a
+//! shutdown cuts the power, unless the virtual machine was to be terminated.
 
 use const_format::formatcp;
 use one_objects::vm::{self, LcmState};
@@ -81,10 +79,7 @@ fn active_vm(state: LcmState) -> Choices {
         | LcmState::EpilogStop
         | LcmState::EpilogUndeploy => &[
             (SUCCESS, "if all its disks have arrived: continues with them"),
-            (
-                RETRY,
-                "if they are still at the old place: moves them again. Deletes what has arrived",
-            ),
+            (RETRY, "if not, or if you cannot tell: moves what has not arrived"),
         ],
         LcmState::Boot
         | LcmState::BootUnknown
@@ -188,7 +183,7 @@ mod tests {
         let moves = advice(ObjectKind::Vm, "PROLOG_MIGRATE", false);
         assert_eq!(moves[0].command, "onevm recover --success 7");
         assert!(moves[0].effect.starts_with("if all its disks have arrived"));
-        assert!(moves[1].effect.contains("Deletes what has arrived"), "{moves:?}");
+        assert!(moves[1].effect.contains("if you cannot tell"), "{moves:?}");
     }
 
     #[test]

@@ -25,9 +25,6 @@ pub const DEFAULT_LOCATION: &str = "/var/lib/one/datastores";
 /// Bounds the memory for a large pool.
 const PAGE_ROWS: usize = 500;
 
-/// These transfer drivers move a guest without a host to the front-end. The others leave its disks on their storage.
-const MOVING_DRIVERS: [&str; 2] = ["local", "ssh"];
-
 /// The file of an image, or a disk of a stopped or undeployed guest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -186,7 +183,7 @@ fn disks(id: i32, body: &str, location: &Path) -> Vec<LocalFile> {
     let file = |disk: Node<'_>| {
         let history = vm::last_history(vm)?;
         let is_file = ["file", "fs", "swap"].contains(&disk.string("TYPE").to_lowercase().as_str());
-        if !is_file || !MOVING_DRIVERS.contains(&history.string("TM_MAD")) {
+        if !is_file || !datastore::COPYING_DRIVERS.contains(&history.string("TM_MAD")) {
             return None;
         }
         let (datastore, disk): (u32, u32) = (history.number("DS_ID")?, disk.number("DISK_ID")?);

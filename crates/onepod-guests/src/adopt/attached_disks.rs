@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use one_objects::datastore::COPYING_DRIVERS;
 use one_objects::xml::{self, Document, Node, element};
 use one_objects::{datastore, image};
 use onepod_os::error::BoxError;
@@ -110,9 +111,9 @@ pub(super) async fn describe(
             }
             None => attached.volatile.extend(found.file.map(|_| id)),
         }
-        if is_new_copy && !unknown_images::COPYING_DRIVERS.contains(&datastore.root().string("TM_MAD")) {
+        if is_new_copy && !COPYING_DRIVERS.contains(&datastore.root().string("TM_MAD")) {
             // The driver of a shared datastore expects a link, and would write nothing back.
-            values.insert("TM_MAD", unknown_images::COPYING_DRIVERS[0].to_owned());
+            values.insert("TM_MAD", COPYING_DRIVERS[0].to_owned());
         }
         attached.xml += &xml::vector("DISK", values);
     }

@@ -4,14 +4,12 @@
 use std::path::Path;
 
 use one_objects::datastore;
+use one_objects::datastore::COPYING_DRIVERS;
 use one_objects::xml::{Node, element};
 use onepod_os::error::BoxError;
 
 use crate::FrontEnd;
 use crate::storage::folder::{DiskFile, image_path};
-
-/// The transfer drivers that copy a persistent image to the host, and write it back.
-pub(super) const COPYING_DRIVERS: [&str; 2] = ["local", "ssh"];
 
 struct Datastore {
     has_copies: bool,

@@ -1,10 +1,13 @@
 //! The free space and the free inodes of a file system, and how much of them is too little.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
+use rustix::fs::StatVfsMountFlags;
 use serde::{Deserialize, Serialize};
 
 use super::{FileError, failed};
+use crate::paths::Paths;
 
 /// The reserve has at least this many bytes, so that a fast writer cannot use it up between two measurements.
 const MIN_RESERVED_BYTES: u64 = 16 << 20;
@@ -68,4 +71,37 @@ impl Space {
             },
         }
     }
+}
+
+/// Whether a directory is on a volume of oned's own files. Any other may become full, because that harms nothing else.
+pub fn has_reserve(directory: &Path, paths: &Paths) -> bool {
+    let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
+    [paths.data(), paths.vms()]
+        .iter()
+        .any(|own| device(own) == device(directory))
+}
+
+/// The bytes that disks may take in a directory, which need not exist yet. Blocks like [`Space::of`].
+pub fn room(directory: &Path, paths: &Paths) -> Result<u64, FileError> {
+    let existing = directory
+        .ancestors()
+        .find(|path| path.exists())
+        .unwrap_or(directory);
+    let Space { bytes, inodes } = Space::of(existing)?;
+    let reserve = |capacity: Capacity| {
+        if has_reserve(existing, paths) {
+            capacity.reserve
+        } else {
+            0
+        }
+    };
+    let is_read_only =
+        rustix::fs::statvfs(existing).is_ok_and(|system| system.f_flag.contains(StatVfsMountFlags::RDONLY));
+    Ok(if is_read_only || inodes.is_below(reserve(inodes) + 1) {
+        0
+    } else if bytes.total == 0 {
+        u64::MAX
+    } else {
+        bytes.free.saturating_sub(reserve(bytes))
+    })
 }
