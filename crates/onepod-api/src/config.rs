@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use oned_conf::Document;
+use onepod_database::local_files::{DEFAULT_LOCATION, LOCATION_KEY};
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -37,10 +38,9 @@ pub struct Config {
     pub(crate) inherited_by_nics: Vec<String>,
     /// The attributes of datastores that oned encrypts.
     pub(crate) secrets_of_datastores: Vec<String>,
-    /// The file with oneadmin's login.
-    pub(crate) one_auth: PathBuf,
-    /// The folder in which the driver of datastores finds the calls of administrators.
-    pub(crate) imports: PathBuf,
+    /// The folder with a folder for each datastore.
+    pub(crate) datastores: PathBuf,
+    pub(crate) paths: Paths,
 }
 
 #[derive(Debug, Clone)]
@@ -74,8 +74,8 @@ impl Config {
             max_request_size: number(keys::API_MAX_REQUEST_SIZE).unwrap_or(MAX_REQUEST_SIZE),
             inherited_by_nics: list(keys::VNET_INHERITED),
             secrets_of_datastores: list(keys::DATASTORE_ENCRYPTED),
-            one_auth: paths.one_auth(),
-            imports: paths.administrators_imports(),
+            datastores: (*oned.get(LOCATION_KEY).unwrap_or(DEFAULT_LOCATION.into())).into(),
+            paths: paths.clone(),
         })
     }
 }

@@ -64,7 +64,7 @@ impl Server {
     /// Serves on a thread of its own, so that neither a long answer nor a stalled volume makes the other wait. The database's proxy
     /// learns through `traffic` which statements are oneadmin's.
     pub fn start(config: Config, traffic: Option<Traffic>) -> io::Result<Self> {
-        rules::Import::prepare(&config.imports).map_err(io::Error::other)?;
+        rules::Import::prepare(&config.paths.administrators_imports()).map_err(io::Error::other)?;
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let (stop, is_stopping) = oneshot::channel();
         let (has_stopped, stopped) = oneshot::channel();

@@ -29,7 +29,7 @@ impl Oned {
     pub(crate) fn new(config: &Config) -> Self {
         Self {
             connector: Connector::new(config.xmlrpc.oned, config.idle_timeout),
-            one_auth: config.one_auth.clone(),
+            one_auth: config.paths.one_auth(),
         }
     }
 

@@ -16,6 +16,7 @@ mod images;
 mod machines;
 mod networks;
 mod text;
+mod transfers;
 
 pub(crate) use images::Import;
 
@@ -35,6 +36,7 @@ const RULES: &[(&[&str], Release, Rule)] = &[
     (&["one.vm.exec", "one.vm.retryexec"],                     Release(7, 4, 0), Rule::OwnMachine),
     (&["one.vm.cancelexec"],                                   Release(7, 4, 0), Rule::OwnMachine),
     (&["one.vmpool.info", "one.vmpool.infoextended"],          Release(7, 6, 0), Rule::CompleteSearch),
+    (&["one.vm.action"],                                       UNFIXED,          Rule::KeepDisks),
     (&["one.vn.hold", "one.vn.update_ar"],                     UNFIXED,          Rule::HeldLeases),
     (&["one.image.allocate"],                                  UNFIXED,          Rule::AnnounceImport),
     (&["one.system.sql", "one.system.sqlquery"],               UNFIXED,          Rule::AnnounceStatement),
@@ -63,6 +65,7 @@ enum Rule {
     OwnMachinesInBackupJob,
     OwnMachine,
     CompleteSearch,
+    KeepDisks,
     HeldLeases,
     AnnounceImport,
     /// No flaw: the database's proxy ends oned when a write of its own fails, and must not do so for a mistake in oneadmin's SQL.
@@ -147,6 +150,7 @@ async fn apply_one<'a>(
         Rule::OwnMachinesInBackupJob => machines::check_backup_job(oned, call).await?,
         Rule::OwnMachine => machines::expect_manageable(oned, call.session(), call.int(1)).await?,
         Rule::CompleteSearch => machines::check_search(call)?,
+        Rule::KeepDisks => transfers::check_action(filter, call).await?,
         Rule::HeldLeases => {
             // Only a user who has logged in can make others wait for the lock.
             filter.caller(call.session()).await?;

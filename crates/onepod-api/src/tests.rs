@@ -13,6 +13,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use one_xmlrpc::{Answer, Call, Value};
+use onepod_os::paths::Paths;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -82,6 +83,18 @@ fn answer(call: &Call) -> Answer {
                                <AR><AR_ID>1</AR_ID><LEASES/></AR></AR_POOL></VNET>"
                 .to_owned()
         }
+        // The id is the state. From 100 on, the disk is not persistent, and from 200 on it is on shared storage.
+        ("one.vm.info", id) => {
+            let (save, driver) = (
+                if id / 100 == 1 { "NO" } else { "YES" },
+                if id < 200 { "local" } else { "shared" },
+            );
+            format!(
+                "<VM><LCM_STATE>{}</LCM_STATE><TEMPLATE><DISK><SAVE>{save}</SAVE></DISK></TEMPLATE>\
+                 <HISTORY_RECORDS><HISTORY><TM_MAD>{driver}</TM_MAD><DS_ID>0</DS_ID></HISTORY></HISTORY_RECORDS></VM>",
+                id % 100
+            )
+        }
         ("one.datastore.info", _) => DATASTORE.to_owned(),
         ("one.datastorepool.info", _) => format!("<DATASTORE_POOL>{DATASTORE}</DATASTORE_POOL>"),
         ("one.vmpool.info", _) => "<VM><NAME>é & so on</NAME></VM>".repeat(20_000),
@@ -133,10 +146,12 @@ impl Bed {
             max_request_size: MAX_REQUEST_SIZE,
             inherited_by_nics: vec!["DNS".to_owned()],
             secrets_of_datastores: vec!["RESTIC_PASSWORD".to_owned()],
-            one_auth: folder.path().join("one_auth"),
-            imports: folder.path().join("imports"),
+            datastores: folder.path().to_owned(),
+            paths: Paths::new(folder.path()),
         };
-        std::fs::write(&config.one_auth, ONEADMIN).unwrap();
+        let login = config.paths.one_auth();
+        std::fs::create_dir_all(login.parent().unwrap()).unwrap();
+        std::fs::write(login, ONEADMIN).unwrap();
         change(&mut config);
         let calls = Arc::default();
         let bed = Self {

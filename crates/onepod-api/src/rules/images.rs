@@ -24,7 +24,13 @@ impl Import {
         {
             return Ok(None);
         }
-        let import = Self(filter.config.imports.join(token::generate()));
+        let import = Self(
+            filter
+                .config
+                .paths
+                .administrators_imports()
+                .join(token::generate()),
+        );
         let (path, template) = (import.0.clone(), call.text(1).to_owned());
         let write = spawn_blocking(move || files::write(&path, template.as_bytes(), 0o600));
         if let Err(error) = async { Ok::<_, BoxError>(write.await??) }.await {

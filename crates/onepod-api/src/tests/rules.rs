@@ -92,7 +92,8 @@ async fn a_tenant_changes_accounts_only_within_its_rights() {
 
 #[tokio::test]
 async fn an_outdated_password_of_oneadmin_is_not_blamed_on_the_caller() {
-    let bed = Bed::start_with(|config| std::fs::write(&config.one_auth, "oneadmin:outdated").unwrap()).await;
+    let bed =
+        Bed::start_with(|config| std::fs::write(config.paths.one_auth(), "oneadmin:outdated").unwrap()).await;
     let change = call("one.user.passwd", TENANT, &[Value::Int(5), text("new")]);
     assert!(bed.post("", change.to_xml().as_bytes()).await.0.contains(" 503 "));
 }
@@ -278,9 +279,9 @@ async fn oned_gets_only_what_it_can_process() {
 async fn no_import_stays_announced_after_its_call_or_a_kill() {
     let mut folder = None;
     let bed = Bed::start_with(|config| {
-        std::fs::create_dir(&config.imports).unwrap();
-        std::fs::write(config.imports.join("left"), "PATH = http://mirror/a").unwrap();
-        folder = Some(config.imports.clone());
+        let imports = folder.insert(config.paths.administrators_imports());
+        std::fs::create_dir_all(&imports).unwrap();
+        std::fs::write(imports.join("left"), "PATH = http://mirror/a").unwrap();
     })
     .await;
     let answer = bed
@@ -288,4 +289,22 @@ async fn no_import_stays_announced_after_its_call_or_a_kill() {
         .await;
     assert_eq!(answer, Answer::Done(Value::Int(42)));
     assert_eq!(std::fs::read_dir(folder.unwrap()).unwrap().count(), 0);
+}
+
+#[tokio::test]
+async fn no_termination_discards_the_changes_of_a_persistent_image() {
+    let [running, never_booted, not_saved, not_persistent, shared] = [3, 36, 40, 140, 240];
+    let bed = Bed::start().await;
+    for (action, vm, expected) in [
+        ("terminate", not_saved, Some(code::ACTION)),
+        ("terminate-hard", not_saved, Some(code::ACTION)),
+        ("terminate", running, PASSES),
+        ("terminate", never_booted, PASSES),
+        ("terminate", not_persistent, PASSES),
+        ("terminate", shared, PASSES),
+        ("undeploy", running, PASSES),
+    ] {
+        let parameters = [text(action), Value::Int(vm)];
+        expect(&bed, &[(TENANT, "one.vm.action", &parameters, expected)]).await;
+    }
 }
