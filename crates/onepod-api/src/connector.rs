@@ -2,12 +2,10 @@
 //! therefore opened ahead, so that the next call does not wait for this.
 
 use std::io;
-use std::net::{self, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rustix::io::Errno;
-use rustix::net::{AddressFamily, SocketFlags, SocketType, connect, socket_with};
 use tokio::net::TcpStream;
 
 use crate::port::has_listener;
@@ -19,7 +17,8 @@ const PART_OF_TIMEOUT: u32 = 3;
 pub(crate) struct Connector {
     address: SocketAddr,
     lifetime: Duration,
-    spare: Mutex<Option<(Instant, net::TcpStream)>>,
+    spare: Mutex<Option<(Instant, TcpStream)>>,
+    is_opening: tokio::sync::Mutex<()>,
 }
 
 impl Connector {
@@ -29,6 +28,7 @@ impl Connector {
             address,
             lifetime: idle_timeout / PART_OF_TIMEOUT,
             spare: Mutex::default(),
+            is_opening: tokio::sync::Mutex::default(),
         }
     }
 
@@ -36,48 +36,41 @@ impl Connector {
     pub(crate) async fn connect(&self) -> io::Result<TcpStream> {
         let spare = self.spare().take();
         let stream = match spare.filter(|(opened, stream)| self.is_usable(*opened, stream)) {
-            Some((_, stream)) => TcpStream::from_std(stream)?,
-            None => TcpStream::connect(self.address).await?,
+            Some((_, stream)) => stream,
+            None => self.open().await?,
         };
+        // It then ends with a reset. Otherwise oned's end would stay in TIME_WAIT for a minute, and each of those slows `has_listener` down.
+        stream.set_zero_linger()?;
+        Ok(stream)
+    }
+
+    /// After a failure, the next call connects by itself, and reports the cause.
+    pub(crate) async fn open_spare(&self) {
+        if let Ok(_opening) = self.is_opening.try_lock()
+            && self.spare().is_none()
+        {
+            let opened = Instant::now();
+            let stream = self.open().await;
+            *self.spare() = stream.ok().map(|stream| (opened, stream));
+        }
+    }
+
+    async fn open(&self) -> io::Result<TcpStream> {
+        let stream = TcpStream::connect(self.address).await?;
         stream.set_nodelay(true)?;
         Ok(stream)
     }
 
-    /// Does not wait. After a failure, the next call connects by itself, and reports the cause.
-    pub(crate) fn open_spare(&self) {
-        let mut spare = self.spare();
-        if spare.is_none() {
-            *spare = begin_connection(self.address)
-                .ok()
-                .map(|stream| (Instant::now(), stream));
-        }
-    }
-
     /// An oned that has closed its port is about to exit, and might take the call with it.
-    fn is_usable(&self, opened: Instant, stream: &net::TcpStream) -> bool {
+    fn is_usable(&self, opened: Instant, stream: &TcpStream) -> bool {
         let is_silent = |error: io::Error| error.kind() == io::ErrorKind::WouldBlock;
         opened.elapsed() < self.lifetime
-            && stream.peer_addr().is_ok()
-            && stream.peek(&mut [0]).is_err_and(is_silent)
+            && stream.try_read(&mut [0]).is_err_and(is_silent)
             && has_listener(self.address)
     }
 
-    fn spare(&self) -> MutexGuard<'_, Option<(Instant, net::TcpStream)>> {
+    fn spare(&self) -> MutexGuard<'_, Option<(Instant, TcpStream)>> {
         self.spare.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-fn begin_connection(address: SocketAddr) -> io::Result<net::TcpStream> {
-    let family = if address.is_ipv4() {
-        AddressFamily::INET
-    } else {
-        AddressFamily::INET6
-    };
-    let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
-    let socket = socket_with(family, SocketType::STREAM, flags, None)?;
-    match connect(&socket, &address) {
-        Ok(()) | Err(Errno::INPROGRESS) => Ok(socket.into()),
-        Err(error) => Err(error.into()),
     }
 }
 
@@ -93,7 +86,7 @@ mod tests {
     async fn with_spare(idle_timeout: Duration) -> (Connector, TcpListener, TcpStream) {
         let oned = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let connector = Connector::new(oned.local_addr().unwrap(), idle_timeout);
-        connector.open_spare();
+        connector.open_spare().await;
         let (accepted, _) = oned.accept().await.unwrap();
         (connector, oned, accepted)
     }
@@ -116,9 +109,8 @@ mod tests {
         drop(accepted);
         // Returns when the end of the connection has arrived.
         let (opened, stream) = connector.spare().take().unwrap();
-        let stream = TcpStream::from_std(stream).unwrap();
         assert_eq!(stream.peek(&mut [0]).await.unwrap(), 0);
-        *connector.spare() = Some((opened, stream.into_std().unwrap()));
+        *connector.spare() = Some((opened, stream));
         assert_ne!(connector.connect().await.unwrap().local_addr().unwrap(), spare);
     }
 

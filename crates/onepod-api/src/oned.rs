@@ -19,6 +19,9 @@ use crate::call::{Failure, code};
 use crate::config::Config;
 use crate::connector::Connector;
 
+/// In bytes. A larger buffer would get fresh pages from the kernel for each piece of an answer (`MALLOC_MMAP_THRESHOLD_` in the Dockerfile).
+const READ_SIZE: usize = 96 << 10;
+
 #[derive(Debug)]
 pub(crate) struct Oned {
     connector: Connector,
@@ -42,15 +45,19 @@ impl Oned {
                 .header(CONNECTION, "close")
                 .body(Full::new(Bytes::from(call.to_xml())))?;
             let stream = TokioIo::new(self.connector.connect().await?);
-            let (sender, connection) = http1::handshake(stream).await?;
-            tokio::spawn(connection);
+            let (sender, connection) = http1::Builder::new()
+                .read_buf_exact_size(Some(READ_SIZE))
+                .handshake(stream)
+                .await?;
+            // A shutdown would forestall the reset with which `Connector` ends a connection.
+            tokio::spawn(connection.without_shutdown());
             Ok((request, sender))
         };
         let (request, mut sender) = prepared.await.map_err(Failure::NotExecuted)?;
         let open_spare = async {
             // The request leaves first, and oned then works on both.
             yield_now().await;
-            self.connector.open_spare();
+            self.connector.open_spare().await;
         };
         let (response, ()) = tokio::join!(sender.send_request(request), open_spare);
         response.map_err(Failure::unanswered)

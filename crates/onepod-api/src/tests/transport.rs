@@ -188,3 +188,18 @@ async fn each_call_of_a_series_passes_the_rules() {
     );
     assert!(bed.received("system.multicall").is_empty() && bed.received("one.vm.lock").len() == 1);
 }
+
+#[tokio::test]
+async fn calls_leave_no_sockets_on_the_port_of_oned() {
+    const TIME_WAIT: &str = "06";
+    let bed = Bed::start().await;
+    for _ in 0..20 {
+        bed.call("one.vm.rename", TENANT, &[]).await;
+    }
+    let oned = format!("0100007F:{:04X}", bed.public.port());
+    let sockets = std::fs::read_to_string("/proc/net/tcp").unwrap();
+    let rows = sockets.lines().map(|row| Vec::from_iter(row.split_whitespace()));
+    let waiting = rows.filter(|row| row[1..3].contains(&&*oned) && row[3] == TIME_WAIT);
+    // Another test may have had this port.
+    assert!(waiting.count() < 10);
+}
