@@ -30,7 +30,8 @@ const PACKAGES: [(&[&str], &str); 4] = [
     (&["prometheus"], "test(/^dashboards::/)"),
     (
         &["chromium", "chromium-driver"],
-        "test(=sunstone::a_link_leads_to_its_page) | test(=tenants::scripts::a_browser_runs_only_the_scripts_of_sunstone)",
+        "test(=sunstone::a_link_leads_to_its_page) | test(=tenants::scripts::a_browser_runs_only_the_scripts_of_sunstone) \
+         | test(/^tenants::console_page::/)",
     ),
 ];
 

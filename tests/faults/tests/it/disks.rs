@@ -6,7 +6,7 @@ use crate::prelude::*;
 use crate::volume::{FILLER, fill};
 
 mod churn;
-mod imports;
+pub(crate) mod imports;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -10,6 +10,7 @@ use crate::protected_paths::create_datastore;
 mod accounts;
 mod api;
 mod backup_jobs;
+mod console_page;
 pub(crate) mod consoles;
 mod downloads;
 mod images;
@@ -22,6 +23,7 @@ mod routes;
 mod saving;
 mod scripts;
 mod services;
+mod transfers;
 mod uploads;
 mod views;
 

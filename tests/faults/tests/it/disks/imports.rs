@@ -8,7 +8,7 @@ use crate::volume::mount_small;
 const REFUSAL: &str = "reserved for starting virtual machines";
 const READY: &str = "<STATE>1<";
 
-fn free_mebibytes(volume: &Path) -> Result<u64> {
+pub(crate) fn free_mebibytes(volume: &Path) -> Result<u64> {
     let system = rustix::fs::statvfs(volume)?;
     Ok((system.f_bavail * system.f_frsize) >> 20)
 }
@@ -45,7 +45,7 @@ fn outcome(bed: &TestBed, id: i64) -> Result<String> {
 }
 
 /// Makes the volume an ext4 file system of 1 GiB, whose reserve is 48 MiB.
-fn mount_ext4(bed: &TestBed) -> Result<PathBuf> {
+pub(crate) fn mount_ext4(bed: &TestBed) -> Result<PathBuf> {
     let disk = bed.pod.path("disk");
     let volume = bed.pod.volume();
     fs::File::create(&disk)?.set_len(1 << 30)?;

@@ -44,12 +44,16 @@ fn wait_for_data(front_end: &Container) -> Result<()> {
     })
 }
 
-/// Reports a failure with the vendor's client alone. The message of a check follows it, and shows that monitord has read so far.
+/// Reports a failure with the vendor's client alone, and with the host's name in the place of a signature. The message of a check follows,
+/// and shows that monitord has read so far.
 fn expect_unsigned_report_ignored(hosts: &Hosts, front_end: &mut Container) -> Result<()> {
     let (reason, end) = (word(12), format!("onepod-host-check-{}", word(12)));
-    let address = hosts.gateway();
+    let (address, name) = (hosts.gateway(), &hosts.first.address);
     hosts.first.run(&format!(
-        "ruby -r/var/tmp/one/im/lib/monitord_client -e \"MonitorClient.new('{address}', 4124, 0).beacon_host_udp(false, '{reason}')
+        "ruby -r/var/tmp/one/im/lib/monitord_client -e \"client = MonitorClient.new('{address}', 4124, 0)
+         client.beacon_host_udp(false, '{reason}')
+         def client.pack(data) = [super, '{name}'].join(10.chr)
+         client.beacon_host_udp(false, '{reason}')
          UDPSocket.new.send('{end}', 0, '{address}', 4124)\""
     ))?;
     front_end.wait_output(&end)?;

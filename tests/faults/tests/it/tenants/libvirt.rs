@@ -6,7 +6,7 @@ use super::{Tenant, create_datastore, expect_refusal, wait_for};
 use crate::prelude::*;
 
 const NETWORK: u8 = 20;
-const CONSOLES_NETWORK: u8 = 61;
+const CONSOLES_NETWORK: u8 = 64;
 
 /// As the kubelet mounts a ConfigMap.
 const FILES: &str = "cd /var/tmp; echo of an image >script; mkdir -p map/..2027; cd map; ln -s ..2027 ..data
