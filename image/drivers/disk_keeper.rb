@@ -13,6 +13,8 @@ class OnepodDiskKeeper
   SAVING_DRIVERS = %w[local ssh].freeze
   # UNKNOWN, PROLOG_MIGRATE_UNKNOWN and its failure: the source's host is dead, and the target has its own copy.
   STATES_WITHOUT_SOURCE = %w[16 60 61].freeze
+  # The state EPILOG.
+  TERMINATING = '11'
   MOVE = File.read("#{__dir__}/move_folder.sh").freeze
   REMOTES = '/var/lib/one/remotes'
   VENDORS_REMOTES = '/usr/share/onepod/data/remotes'
@@ -37,7 +39,8 @@ class OnepodDiskKeeper
   private
 
   def advice
-    return 'The disk is unchanged.' if @action.match?(/\ACPDS/i)
+    # Only these two leave the machine in a failure, from which it can continue.
+    return 'The disk is unchanged.' unless @action.casecmp?('MV') || machine.text('LCM_STATE') == TERMINATING
 
     "No disk is lost. An administrator removes the cause, and then runs `onevm recover --retry #{@id}`."
   end
@@ -63,14 +66,22 @@ class OnepodDiskKeeper
 
   def move
     unless STATES_WITHOUT_SOURCE.include?(machine.text('LCM_STATE'))
-      size = source.size
+      size = own_size(source)
       size ? move_from(source, size) : find_folder
     end
     %w[SUCCESS -]
   end
 
+  def own_size(folder)
+    folder.size(created: machine.text('STIME'))
+  end
+
+  # A folder that is there already is replaced, or is the source itself under another name.
   def move_from(origin, size)
-    OnepodRoom.hold(target, size) { origin.run(MOVE, origin.path, target.host, target.path, size, forward_agent: true) }
+    growth = target.local? ? [size - target.size.to_i, 0].max : size
+    OnepodRoom.hold(target, growth) do
+      origin.run(MOVE, origin.path, target.host, target.path, size, forward_agent: true)
+    end
   end
 
   # The source is missing after an attempt that was complete, and after an undeployment that had only reported success.
@@ -87,7 +98,7 @@ class OnepodDiskKeeper
   def folder_on_last_host(may_be_unreachable:)
     host = machine.get_elements('HISTORY_RECORDS/HISTORY')[-2]&.text('HOSTNAME')
     left = place("#{host}:#{source.path}")
-    [left, left.size] if host && source.local? && left.to_s != target.to_s
+    [left, own_size(left)] if host && source.local? && left.to_s != target.to_s
   rescue OnepodRefusal
     raise unless may_be_unreachable
   end

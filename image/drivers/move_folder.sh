@@ -17,9 +17,12 @@ fail() {
   exit 1
 }
 
+# The target's login shell may be another one than bash, so it gets plain quotes.
 on_target() {
+  local script quoted_quote="'\\''"
+  script="$(declare -p to bytes arriving mark monitor disks; declare -f fail "$1"); $1"
   # shellcheck disable=SC2029
-  ssh "$host" "bash -euo pipefail -c $(printf %q "$(declare -p to bytes arriving mark monitor disks; declare -f fail "$1"); $1")"
+  ssh "$host" "bash -euo pipefail -c '${script//\'/"$quoted_quote"}'"
 }
 
 # Prints "same" if both names lead to one folder, as on shared storage.

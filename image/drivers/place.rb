@@ -8,17 +8,7 @@ require_relative 'forms'
 class OnepodPlace
   # A multiplexed connection would not forward the agent.
   FORWARDING = %w[-o ForwardAgent=yes -o ControlMaster=no -o ControlPath=none].freeze
-  # A disk's snapshots lie beside it. An unreadable folder is an error, and not a missing one.
-  MEASURE = <<~'SH'
-    set -o pipefail
-    if ! error=$(LC_ALL=C ls -d "$1" 2>&1); then
-      [[ $error == *'No such file'* ]] && exit
-      echo "$error" >&2
-      exit 1
-    fi
-    [[ -e $1.snap ]] && set -- "$1" "$1.snap"
-    du --summarize --total --block-size=1 "$@" | tail --lines=1
-  SH
+  QUESTIONS = File.read("#{__dir__}/inspect_place.sh").freeze
 
   attr_reader :host, :path
 
@@ -38,9 +28,16 @@ class OnepodPlace
     "#{host}:#{path}"
   end
 
-  # The bytes that it takes, or nil if it does not exist.
-  def size
-    run(MEASURE, path)[/\A\d+/]&.to_i
+  # The bytes that it takes, or nil if it does not exist. With `created`, the folder of a machine with another STIME
+  # does not exist either.
+  def size(created: nil)
+    facts = ask('measure "$1"; identify_folder "$1"')
+    facts['bytes']&.to_i if [nil, created].include?(facts['folder']) || !created
+  end
+
+  # Calls functions of inspect_place.sh with the path and the arguments, and returns what they have found.
+  def ask(calls, *arguments)
+    run("#{QUESTIONS}#{calls}", path, *arguments).scrub.scan(/^onepod (\w+) (.+)$/).to_h
   end
 
   # Runs a script of bash on this machine, and returns its output. Raises an OnepodRefusal with its errors.

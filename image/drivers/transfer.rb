@@ -6,6 +6,7 @@ require_relative 'context_files'
 require_relative 'context_sources'
 require_relative 'forms'
 require_relative 'protected_paths'
+require_relative 'strangers'
 
 # A command of the transfer driver: ACTION DRIVER ARGUMENT... oned joins its words without escaping them, and the
 # scripts ask oned for further attributes, so the check covers the virtual machine's disks as well as the words.
@@ -41,6 +42,7 @@ class OnepodTransfer
     disks_read(vm).each { |disk| check_disk(disk) }
     vm.each_element('TEMPLATE/OS') { |os| OnepodForm.check_all(os, BOOT_FORMS) } unless clean_up?
     check_arguments(vm)
+    OnepodStrangers.new(vm, @config['HOSTNAME']).check(@action, @arguments)
   end
 
   # The command for the vendor's driver.

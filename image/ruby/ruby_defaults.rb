@@ -17,6 +17,9 @@ when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_domain'
   require '/usr/share/onepod/failed_login'
   require '/usr/share/onepod/redact_errors'
+when %r{/mads/one_sched\.rb\0}
+  require '/usr/share/onepod/when_defined'
+  require '/usr/share/onepod/avoid_strangers'
 when %r{/mads/one_auth_mad\.rb\0}
   require '/usr/share/onepod/guard_server_logins'
 when %r{/auth/server_\w+/authenticate\0}

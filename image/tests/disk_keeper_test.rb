@@ -1,32 +1,18 @@
 # frozen_string_literal: true
 
-require_relative 'helper'
+require_relative 'hosts'
 require_relative '../drivers/disk_keeper'
 
-# Moves between folders of this machine, which stands in for every host.
-class DiskKeeperTest < PodTest
-  SSH = <<~'SH'
-    #!/bin/bash
-    while [[ $1 == -o ]]; do shift 2; done
-    [[ ! -e $POD/$1.dead ]] || { echo "$1 is dead" >&2; exit 255; }
-    exec bash -c "$2"
-  SH
-
+# Moves and saves disks.
+class DiskKeeperTest < HostsTest
   def setup
     super
-    File.chmod(0o755, write('bin/ssh', SSH))
-    @environment = ENV.to_h
-    ENV.update('PATH' => "#{@pod}/bin:#{ENV.fetch('PATH')}", 'POD' => @pod)
     %i[REMOTES VENDORS_REMOTES].each do |name|
       write("#{name}/tm/local/mv", 'of the vendor')
       replace(OnepodDiskKeeper, name, "#{@pod}/#{name}")
     end
     replace(OnepodRoom, :MEASURE, "cat #{write('room', '1000000000')}")
     add_machine
-  end
-
-  def teardown
-    ENV.replace(@environment)
   end
 
   def test_a_folder_arrives_whole_and_leaves_nothing
@@ -48,7 +34,7 @@ class DiskKeeperTest < PodTest
   def test_a_failed_copy_changes_neither_folder
     write("a/#{id}/disk.0", 'new')
     write("b/#{id}/disk.0", 'old')
-    File.chmod(0o755, write('bin/tar', "#!/bin/bash\n/usr/bin/tar \"$@\" && [[ $* != *-cf* ]]"))
+    program('tar', '/usr/bin/tar "$@" && [[ $* != *-cf* ]]')
     assert_equal ['FAILURE', 'new', 'old', [id]], [move('a', 'b').first, disk('a'), disk('b'), entries('b')]
   end
 
@@ -63,9 +49,14 @@ class DiskKeeperTest < PodTest
     write("a/#{id}/disk.0", 'shared')
     File.symlink('a', "#{@pod}/b")
     assert_equal ['SUCCESS', 'shared', ['disk.0']], [move('a', 'b').first, disk('a'), entries("a/#{id}")]
+    File.symlink('a', "#{@pod}/front-end")
+    write('room', '0')
+    assert_equal 'SUCCESS', move('a', 'front-end').first
   end
 
   def test_a_missing_source_fails_unless_there_is_no_disk
+    assert_includes move('front-end', 'b').last, 'does not exist'
+    write("front-end/#{id}/vm.xml", '<VM><STIME>1</STIME></VM>')
     assert_includes move('front-end', 'b').last, 'does not exist'
     add_machine(disks: '')
     assert_equal 'SUCCESS', move('front-end', 'b').first
@@ -89,7 +80,7 @@ class DiskKeeperTest < PodTest
   def test_a_disk_that_does_not_fit_is_not_saved
     write('room', '1')
     result = keeper("MVDS local a:#{write('a/disk.0', 'data')} #{@pod}/image").run { flunk }
-    assert_includes result.last, 'has room for 0 of the 1 MiB'
+    assert_includes result.last, 'has room for 0 of the 1 MiB. The disk is unchanged.'
   end
 
   def test_an_operators_own_script_runs
@@ -121,6 +112,6 @@ class DiskKeeperTest < PodTest
   end
 
   def add_machine(state: 30, disks: '<DISK/>')
-    add('vm', Integer(id), "<LCM_STATE>#{state}</LCM_STATE><TEMPLATE>#{disks}</TEMPLATE>")
+    add('vm', Integer(id), "<LCM_STATE>#{state}</LCM_STATE><STIME>2</STIME><TEMPLATE>#{disks}</TEMPLATE>")
   end
 end

@@ -79,7 +79,7 @@ fn active_vm(state: LcmState) -> Choices {
         | LcmState::EpilogStop
         | LcmState::EpilogUndeploy => &[
             (SUCCESS, "if all its disks have arrived: continues with them"),
-            (RETRY, "if not, or if you cannot tell: moves what has not arrived"),
+            (RETRY, "if they are still at the old place: moves them again"),
         ],
         LcmState::Boot
         | LcmState::BootUnknown
@@ -183,7 +183,7 @@ mod tests {
         let moves = advice(ObjectKind::Vm, "PROLOG_MIGRATE", false);
         assert_eq!(moves[0].command, "onevm recover --success 7");
         assert!(moves[0].effect.starts_with("if all its disks have arrived"));
-        assert!(moves[1].effect.contains("if you cannot tell"), "{moves:?}");
+        assert!(moves[1].effect.contains("still at the old place"), "{moves:?}");
     }
 
     #[test]
