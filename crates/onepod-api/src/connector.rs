@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use tokio::net::TcpStream;
 
-use crate::port::has_listener;
+use crate::port::Lookout;
 
 /// A spare connection is used in this part of oned's timeout, so that oned never closes one while a call is on its way.
 const PART_OF_TIMEOUT: u32 = 3;
@@ -16,6 +16,7 @@ const PART_OF_TIMEOUT: u32 = 3;
 #[derive(Debug)]
 pub(crate) struct Connector {
     address: SocketAddr,
+    oned: Lookout,
     lifetime: Duration,
     spare: Mutex<Option<(Instant, TcpStream)>>,
     is_opening: tokio::sync::Mutex<()>,
@@ -26,6 +27,7 @@ impl Connector {
     pub(crate) fn new(address: SocketAddr, idle_timeout: Duration) -> Self {
         Self {
             address,
+            oned: Lookout::new(address),
             lifetime: idle_timeout / PART_OF_TIMEOUT,
             spare: Mutex::default(),
             is_opening: tokio::sync::Mutex::default(),
@@ -66,7 +68,7 @@ impl Connector {
         let is_silent = |error: io::Error| error.kind() == io::ErrorKind::WouldBlock;
         opened.elapsed() < self.lifetime
             && stream.try_read(&mut [0]).is_err_and(is_silent)
-            && has_listener(self.address)
+            && self.oned.has_listener()
     }
 
     fn spare(&self) -> MutexGuard<'_, Option<(Instant, TcpStream)>> {

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use onepod_os::connections::{ACCEPT_ERROR_PAUSE, OpenConnections, Requests};
@@ -40,9 +41,10 @@ pub(crate) async fn mirror<F>(route: &Route, mut open: OpenConnections, serve: i
 where
     F: Future<Output = ()> + Send + 'static,
 {
+    let oned = Lookout::new(route.oned);
     let mut has_warned = false;
     loop {
-        while !has_listener(route.oned) {
+        while !oned.has_listener() {
             sleep(POLL_INTERVAL).await;
         }
         let listener = match listen(route).await {
@@ -59,13 +61,13 @@ where
         has_warned = false;
         let (_is_open, closing) = watch::channel(());
         let oned_has_closed = async {
-            while has_listener(route.oned) {
+            while oned.has_listener() {
                 sleep(POLL_INTERVAL).await;
             }
         };
         tokio::select! {
             () = oned_has_closed => {}
-            () = accept(&listener, route.oned, &mut open, &closing, &serve) => {}
+            () = accept(&listener, &oned, &mut open, &closing, &serve) => {}
         }
     }
 }
@@ -73,14 +75,14 @@ where
 /// Returns if a client has found oned gone, so that its next attempt is refused instead of failing in the same way.
 async fn accept<F>(
     listener: &TcpListener,
-    oned: SocketAddr,
+    oned: &Lookout,
     open: &mut OpenConnections,
     closing: &watch::Receiver<()>,
     serve: impl Fn(Connection) -> F,
 ) where
     F: Future<Output = ()> + Send + 'static,
 {
-    while has_listener(oned) {
+    while oned.has_listener() {
         while !open.make_room() {
             sleep(ACCEPT_ERROR_PAUSE).await;
         }
@@ -110,20 +112,16 @@ async fn accept<F>(
 
 async fn listen(route: &Route) -> io::Result<TcpListener> {
     let address = lookup_host(route.public.clone()).await?.next();
-    let socket = bind(address.ok_or(io::ErrorKind::AddrNotAvailable)?)?;
+    let address = address.ok_or(io::ErrorKind::AddrNotAvailable)?;
+    let socket = new_socket(address)?;
+    socket.bind(address)?;
     // Accepted connections inherit both.
     sockopt::set_tcp_nodelay(&socket, true)?;
     sockopt::set_tcp_user_timeout(&socket, WRITE_TIMEOUT.as_millis().try_into().unwrap_or(u32::MAX))?;
     socket.listen(BACKLOG)
 }
 
-/// Linux lets sockets with `SO_REUSEADDR` share an address until one of them listens (socket(7)). Unlike a connection, this look costs
-/// oned nothing, and it cannot keep oned from binding.
-pub(crate) fn has_listener(address: SocketAddr) -> bool {
-    bind(address).is_err()
-}
-
-fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
+fn new_socket(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() {
         TcpSocket::new_v4()?
     } else {
@@ -132,6 +130,33 @@ fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
         socket
     };
     socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
     Ok(socket)
+}
+
+/// Looks whether oned listens. Linux lets sockets with `SO_REUSEADDR` share an address until one of them listens (socket(7)). Unlike a
+/// connection, this look costs oned nothing, and it cannot keep oned from binding.
+#[derive(Debug)]
+pub(crate) struct Lookout {
+    address: SocketAddr,
+    /// A socket stays usable after a failed bind. Making one for each look would take a quarter of the filter's time.
+    unbound: Mutex<Option<TcpSocket>>,
+}
+
+impl Lookout {
+    pub(crate) fn new(address: SocketAddr) -> Self {
+        Self {
+            address,
+            unbound: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn has_listener(&self) -> bool {
+        let mut unbound = self.unbound.lock().unwrap_or_else(PoisonError::into_inner);
+        // A lack of descriptors must not close the port.
+        let Ok(socket) = unbound.take().map_or_else(|| new_socket(self.address), Ok) else {
+            return true;
+        };
+        *unbound = socket.bind(self.address).is_err().then_some(socket);
+        unbound.is_some()
+    }
 }
