@@ -97,6 +97,7 @@ impl<P: Pod> Move<'_, P> {
             Action::TakeKeys => return self.take_keys().await,
             Action::JoinHosts => return self.join_hosts(),
             Action::Confirm => return Ok((!self.order.yes).then(|| Kind::Confirm(self.question()))),
+            Action::CloseOld => return self.close_old(),
             Action::StopOld => return self.stop_old().map(Some),
             Action::StartOld => return self.start_old().map(Some),
             Action::ReturnHosts => return self.return_hosts().map(Some),
@@ -245,6 +246,16 @@ impl<P: Pod> Move<'_, P> {
         Ok(Some(Kind::Run { machines, script }))
     }
 
+    fn close_old(&self) -> Result<Option<Kind>, BoxError> {
+        if !self.facts()?.is_running || self.order.ignores(Topic::Operations) {
+            return Ok(None);
+        }
+        Ok(Some(Kind::Run {
+            machines: vec![self.order.old.clone()],
+            script: old_machine::close_script(self.record()?),
+        }))
+    }
+
     fn await_operations(&mut self) -> Result<Progress, BoxError> {
         let facts = self.facts()?;
         if let Some(problem) = facts.lost_leadership() {
@@ -257,8 +268,9 @@ impl<P: Pod> Move<'_, P> {
         let since = *self.session.busy_since.get_or_insert_with(Timestamp::now);
         if Timestamp::now().duration_since(since) > OPERATIONS_TIMEOUT {
             return fail(format!(
-                "the old cloud still runs, because it is busy with {busy}. Run the command again when that has ended, or cut it off \
-                 with --ignore operations"
+                "the old cloud still runs and refuses changes, because it is busy with {busy}. Run the command again when that has \
+                 ended, cut it off with --ignore operations, or open the old cloud with {}",
+                self.order.command(Step::Back)
             ));
         }
         self.pod.say(&format!("Waiting for {busy}"));

@@ -3,6 +3,7 @@
 //! - The old front-end and the new one never run at the same time.
 //! - Nothing is copied or imported over what a front-end in the cluster may have written.
 //! - The old front-end starts again only if no guest and no image has changed.
+//! - The way back closes only while an old machine that answers cannot start its front-end.
 
 use std::collections::BTreeSet;
 
@@ -38,6 +39,8 @@ pub(crate) enum Action {
     JoinHosts,
     Copy,
     Confirm,
+    /// Makes the old cloud refuse new operations.
+    CloseOld,
     AwaitOperations,
     StopOld,
     LookAtStoppedMachine,
@@ -121,12 +124,13 @@ const CHECK: [Action; 4] = [
     Action::TryLogins,
     Action::Report,
 ];
-const BESIDE_OLD_CLOUD: [Action; 6] = [
+const BESIDE_OLD_CLOUD: [Action; 7] = [
     Action::Begin,
     Action::TakeKeys,
     Action::JoinHosts,
     Action::Copy,
     Action::Confirm,
+    Action::CloseOld,
     Action::AwaitOperations,
 ];
 
@@ -207,6 +211,9 @@ fn finish(now: &Situation<'_>, old: Old) -> Next {
     }
     if old == Old::Running {
         return Next::Refuse(Refusal::BothMayRun);
+    }
+    if old == Old::Idle && !now.done.contains(&Action::StopOld) {
+        return Next::Do(Action::StopOld);
     }
     let left = now.first_left(&[Action::AwaitStart, Action::RemoveTrialGuest]);
     Next::Do(left.unwrap_or(Action::CloseWayBack))

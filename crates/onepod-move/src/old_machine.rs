@@ -1,5 +1,6 @@
 //! The scripts that run as root on the old machine, and what their answers mean.
 
+use onepod_database::zone::{MARK, Until};
 use onepod_hosts::check::visit::IDENTITY;
 use onepod_hosts::with_variables;
 use onepod_prepare::move_record::{Record, Stage};
@@ -98,12 +99,24 @@ pub(crate) fn facts_script() -> String {
     script(include_str!("old_machine/facts.sh"), &[("identity", IDENTITY)])
 }
 
+pub(crate) fn close_script(record: &Record) -> String {
+    let mark = format!("{MARK} = \"{}\"", Until::NextStart);
+    script(
+        include_str!("old_machine/close.sh"),
+        &[("move", &record.id), ("mark", &mark)],
+    )
+}
+
 pub(crate) fn stop_script(record: &Record) -> String {
     script(include_str!("old_machine/stop.sh"), &[("move", &record.id)])
 }
 
 pub(crate) fn start_script(record: &Record) -> String {
-    script(include_str!("old_machine/start.sh"), &[("move", &record.id)])
+    let no_mark = format!("{MARK} = \"\"");
+    script(
+        include_str!("old_machine/start.sh"),
+        &[("move", &record.id), ("no_mark", &no_mark)],
+    )
 }
 
 pub(crate) fn hosts_script(record: &Record) -> String {

@@ -14,6 +14,8 @@ struct World {
     phase: Phase,
     stage: Option<Stage>,
     old: Old,
+    /// Whether the old cloud takes new operations.
+    is_old_open: bool,
     old_version: u32,
     new_version: u32,
     is_new_running: bool,
@@ -28,6 +30,8 @@ enum Event {
     TenantWorks,
     /// Somebody sets `move.phase` without the command.
     Helm(Phase),
+    /// Somebody lets the old machine's units start again, and they do not run.
+    Unblock,
 }
 
 impl World {
@@ -36,6 +40,7 @@ impl World {
             phase: Phase::Import,
             stage: None,
             old: Old::Running,
+            is_old_open: true,
             old_version: 1,
             new_version: 0,
             is_new_running: false,
@@ -92,10 +97,12 @@ impl World {
                     self.stage = Some(Stage::Imported);
                 }
             }
+            Action::CloseOld => self.is_old_open = false,
+            Action::AwaitOperations => assert!(!self.is_old_open, "{self:?}"),
             Action::StopOld => self.old = Old::Held,
             Action::StartOld => {
                 assert!(!self.has_newer_disk && !self.is_new_running, "{self:?}");
-                self.old = Old::Running;
+                (self.old, self.is_old_open) = (Old::Running, true);
             }
             Action::TryGuest => self.stage = Some(Stage::Tried),
             Action::CloseWayBack => self.stage = Some(Stage::Finished),
@@ -127,7 +134,10 @@ impl World {
             }
             Event::TenantWorks => self.old_version += u32::from(self.old == Old::Running),
             Event::Helm(phase) if self.stage.is_some() => self.set_phase(phase),
-            Event::Helm(_) => {}
+            Event::Unblock if self.old == Old::Held && self.stage == Some(Stage::Tried) => {
+                self.old = Old::Idle;
+            }
+            Event::Helm(_) | Event::Unblock => {}
         }
     }
 }
@@ -143,6 +153,7 @@ fn event() -> impl Strategy<Value = Event> {
     prop_oneof![
         6 => (step, 0..25_usize).prop_map(|(step, limit)| Event::Run(step, limit)),
         2 => Just(Event::TenantWorks),
+        1 => Just(Event::Unblock),
         1 => prop::sample::select(vec![Phase::Import, Phase::Trial, Phase::Open]).prop_map(Event::Helm),
     ]
 }

@@ -1,8 +1,6 @@
 # shellcheck shell=sh disable=SC2154 # See common.sh.
 # Describes this machine, and changes nothing.
 
-setting() { sed -nE "s/^[^#]*\\b$1\\s*=\\s*\"?(-?[0-9]+).*/\\1/p" /etc/one/oned.conf | head -n 1; }
-
 # list COMMAND KIND
 list() {
   if rows=$(as_oneadmin "timeout 60 $1 list --csv --no-header --list ID,STAT" 2>/dev/null); then

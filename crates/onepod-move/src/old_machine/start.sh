@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154 # See common.sh.
-# Undoes stop.sh, as far as that has come.
+# Undoes close.sh and stop.sh, as far as those have come.
 
 main() {
   wait_for_other_scripts
@@ -14,6 +14,10 @@ main() {
     # A unit whose stop was killed counts as failed.
     systemctl reset-failed 'opennebula*'
     xargs systemctl start <"$state/units"
+  fi
+  if [ -e "$state/closed" ]; then
+    with_oned as_oneadmin "onezone enable $(setting ZONE_ID)"
+    update_zone "$no_mark"
   fi
   rm -r "$state"
   echo "$(uname -n): the units of OpenNebula run as before"
