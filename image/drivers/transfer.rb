@@ -5,7 +5,9 @@ require_relative 'backup_job'
 require_relative 'context_files'
 require_relative 'context_sources'
 require_relative 'forms'
+require_relative 'live_migration'
 require_relative 'protected_paths'
+require_relative 'shared_storage'
 require_relative 'strangers'
 
 # A command of the transfer driver: ACTION DRIVER ARGUMENT... oned joins its words without escaping them, and the
@@ -42,7 +44,7 @@ class OnepodTransfer
     disks_read(vm).each { |disk| check_disk(disk) }
     vm.each_element('TEMPLATE/OS') { |os| OnepodForm.check_all(os, BOOT_FORMS) } unless clean_up?
     check_arguments(vm)
-    OnepodStrangers.new(vm, @config['HOSTNAME']).check(@action, @arguments)
+    check_losses(vm)
   end
 
   # The command for the vendor's driver.
@@ -51,6 +53,13 @@ class OnepodTransfer
   end
 
   private
+
+  def check_losses(machine)
+    OnepodLiveMigration.check(machine) if @action.match?(/\A(PRE|FAIL)MIGRATE\b/i)
+    front_end = @config['HOSTNAME']
+    OnepodSharedStorage.check_transfer(@action, @driver, @arguments.first.to_s, front_end)
+    OnepodStrangers.new(machine, front_end).check(@action, @arguments)
+  end
 
   # A backup's first command ends with the ids of its job, its machine and its datastore.
   def check_backup_job

@@ -51,6 +51,19 @@ class TransfersTest < PodTest
     assert_includes transfer("CLONE local front-end:#{@pod}/secrets/key b").last, 'keeps secrets'
   end
 
+  def test_a_copy_changes_only_the_guests_on_its_own_hosts
+    @config['HOSTNAME'] = 'front-end'
+    refused = ['LN local a b', 'CLONE ceph a b', 'MKIMAGE shared 1 b', 'MV local front-end:/a b',
+               'MVDS ssh front-end:/a b']
+    OnepodSharedStorage.stub(:expect_own, -> { raise OnepodRefusal, 'foreign' }) do
+      refused.each { |command| assert_equal %w[FAILURE foreign], transfer(command) }
+      assert_equal %w[SUCCESS -], transfer('DELETE ceph front-end:/a')
+      ['CLONE local a b', 'MV shared host:/a b', 'DELETE shared host:/a'].each do |command|
+        assert_equal command.split, transfer(command)
+      end
+    end
+  end
+
   private
 
   def transfer(command, disk = '')

@@ -6,7 +6,8 @@
 //! - A host has a `record` of the run that manages it. [`guard`](crate::guard) lets a command run there only if that is this run.
 //! - A run that finds another record has the host ask that front-end whether it lives (`survey`), and `decide` says what follows.
 //! - With its record, a host gets one of the `keys` with which it signs its `reports`.
-//! - A front-end that stands back keeps the hosts offline in its own database (`yielded`), so that oned leaves them alone.
+//! - A front-end that stands back keeps the hosts offline in its own database (`yielded`), so that oned leaves them alone, and changes
+//!   no `storage` that both may have.
 //!
 //! `watch` does this beside oned, and `admit` for a host that a driver needs first. Only the start of a database that was set back
 //! waits for it.
@@ -20,11 +21,12 @@ use one_xmlrpc::Endpoint;
 use onepod_database::lease::LeaseState;
 use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
+use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::{Settings, federation};
 use onepod_status::StatusBoard;
-use tokio::sync::{Mutex, Notify, OnceCell, watch as channel};
+use tokio::sync::{Mutex, MutexGuard, Notify, OnceCell, watch as channel};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -41,6 +43,7 @@ mod record;
 mod relay;
 mod reports;
 pub(crate) mod requests;
+mod storage;
 mod survey;
 pub mod take_over;
 mod view;
@@ -51,6 +54,7 @@ use decide::Me;
 use listing::Listed;
 use record::FrontEndId;
 use yielded::Yielded;
+pub use yielded::offline_to_stand_back;
 
 /// What changes while the pod runs, and what only the pod can do.
 pub trait Pod: Sync {
@@ -61,6 +65,9 @@ pub trait Pod: Sync {
 
     /// Makes the next start of this installation compare the database with the guests.
     fn request_recovery(&self) -> impl Future<Output = Result<(), BoxError>> + Send;
+
+    /// Undoes [`Self::request_recovery`].
+    fn withdraw_recovery(&self) -> impl Future<Output = Result<(), BoxError>> + Send;
 
     /// Stops the services, and starts again with the first stage.
     fn restart(&self, reason: &str);
@@ -77,13 +84,12 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// The last of the installation's `runs` is this one.
-    pub fn new(installation: &str, runs: &[String], is_clone: bool) -> Self {
-        let mut earlier_runs = runs.to_vec();
+    /// The identity of a new run.
+    pub fn new(installation: &str, earlier_runs: &[String], is_clone: bool) -> Self {
         Self {
             installation: installation.to_owned(),
-            run: earlier_runs.pop().unwrap_or_default(),
-            earlier_runs,
+            run: format::hexadecimal(&rand::random::<[u8; 8]>()),
+            earlier_runs: earlier_runs.to_vec(),
             is_clone,
         }
     }
@@ -113,7 +119,7 @@ struct Shared {
     wants_listing: Notify,
     wants_checks: Notify,
     wants_contest: Notify,
-    /// Held during a contest, and from a takeover until the restart.
+    /// Held during a contest or a take-over.
     contest: Mutex<()>,
 }
 
@@ -131,6 +137,10 @@ struct State {
     busy: BTreeSet<i32>,
     /// The hosts whose standing must be checked again.
     doubted: BTreeSet<i32>,
+    /// The hosts that this run has tried to take over. They may serve it only after a recovery.
+    outdated: BTreeSet<i32>,
+    /// From a take-over until the restart that follows it.
+    is_restarting: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -208,6 +218,11 @@ impl Ownership {
         })
     }
 
+    /// The installation must remember this id before a host is claimed.
+    pub fn run(&self) -> &str {
+        &self.shared.me.run
+    }
+
     /// Takes the hosts of a database that was set back, or stands back. oned must not run. `waiting` gets the reason of each wait.
     pub async fn settle_before_oned(
         &self,
@@ -217,9 +232,9 @@ impl Ownership {
         contest::before_oned(&self.shared, settings, waiting).await
     }
 
-    /// Fails while this front-end stands back on all hosts, because it may then be a copy with its original's storage.
-    pub async fn expect_own_storage(&self) -> Result<(), BoxError> {
-        Ok(admit::expect_own_storage(&self.shared).await?)
+    /// Fails while another installation manages a host of this cloud, because it may then write to the same repository.
+    pub async fn expect_own_backups(&self) -> Result<(), BoxError> {
+        Ok(storage::expect_own_backups(&self.shared).await?)
     }
 
     /// Follows the hosts and serves the guard, until it is dropped.
@@ -239,6 +254,12 @@ impl Shared {
     fn update(&self, change: impl FnOnce(&mut State)) {
         self.state.send_modify(change);
         view::publish(self);
+    }
+
+    /// The right to decide about hosts. `None` if the next start decides.
+    async fn turn(&self) -> Option<MutexGuard<'_, ()>> {
+        let turn = self.contest.lock().await;
+        (!self.state.borrow().is_restarting).then_some(turn)
     }
 
     /// `None` before the first listing. A change notifies nobody.

@@ -12,7 +12,7 @@ use crate::guard::{Admission, Terms};
 /// A standing of this age is checked again when the host is used. Any takeover without a command needs longer.
 const TRUSTED_TIME: Duration = Duration::from_mins(1);
 
-const LISTING_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const LISTING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Longer than the wait for a manager that does not answer.
 const DECISION_TIMEOUT: Duration = GONE_AFTER.saturating_add(Duration::from_secs(40));
@@ -65,31 +65,7 @@ pub(super) async fn admit(destination: &str, shared: &Shared) -> Admission {
     }
 }
 
-/// Fails while this front-end stands back on all hosts. Its images and its backup repository may then be the manager's.
-pub(super) async fn expect_own_storage(shared: &Shared) -> Result<(), String> {
-    if !shared.claims_hosts {
-        return Ok(());
-    }
-    if shared.state.borrow().listed_at.is_none() {
-        shared.list_again(LISTING_TIMEOUT).await;
-    }
-    // A contest covers all hosts, so just after a start it is enough to wait for one.
-    let unchecked = {
-        let state = shared.state.borrow();
-        let has_own_host = state.hosts.keys().any(|id| state.is_own(*id));
-        let is_open = |id: &i32| !state.standings.contains_key(id) || state.is_undecided(*id);
-        in_service(&state).find(|id| !has_own_host && !state.hosts[id].is_shared && is_open(id))
-    };
-    if let Some(id) = unchecked {
-        establish(id, shared).await;
-    }
-    match of_other_machine(&shared.state.borrow()) {
-        Admission::Refused(reason) => Err(reason),
-        Admission::Unguarded | Admission::Guarded(_) => Ok(()),
-    }
-}
-
-async fn establish(id: i32, shared: &Shared) {
+pub(super) async fn establish(id: i32, shared: &Shared) {
     let standing = shared.state.borrow().standings.get(&id).cloned();
     match standing {
         Some(Standing::Own { at, .. }) => {
@@ -126,7 +102,7 @@ fn of_other_machine(state: &State) -> Admission {
 }
 
 /// The hosts that the operator has not set offline.
-fn in_service(state: &State) -> impl Iterator<Item = i32> {
+pub(super) fn in_service(state: &State) -> impl Iterator<Item = i32> {
     state
         .hosts
         .iter()

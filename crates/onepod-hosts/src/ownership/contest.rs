@@ -25,6 +25,8 @@ pub(super) const CONCURRENT_LOGINS: usize = 32;
 /// How long the hosts together may delay a start. The others are surveyed beside oned.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 
+pub(super) const UNWRITABLE: &str = "cannot record its manager: make oneadmin's home writable there";
+
 /// The hosts whose verdict is [`Basis::Outdated`], which the caller must take over.
 pub(super) type Outdated = BTreeMap<i32, Sighting>;
 
@@ -136,6 +138,7 @@ pub(super) fn case(id: i32, state: &State) -> Case {
         yielded_to: yielded
             .and_then(|hosts| hosts.get(&id))
             .map(|entry| entry.manager.clone()),
+        was_outdated: state.outdated.contains(&id),
         waited: match state.standings.get(&id) {
             Some(Standing::Waiting { since, .. }) => since.elapsed(),
             _ => Duration::ZERO,
@@ -192,16 +195,19 @@ async fn store_yielded(
     Ok(())
 }
 
-/// The first host goes alone. Of two front-ends that start at the same time, one loses that host, and then leaves the others too.
+/// The first host that can write its record goes alone. Of two front-ends that start at the same time, one does not see itself win that
+/// host, and then leaves the others too.
 async fn claim_all(claims: Vec<(i32, Sighting, Basis)>, shared: &Shared) {
     let mut claims = claims.into_iter();
-    let Some((id, sighting, basis)) = claims.next() else {
-        return;
-    };
-    if claim(id, &sighting, basis, shared).await == Claim::Lost {
-        let rest: Vec<_> = claims.map(|(id, ..)| (id, Standing::Contested)).collect();
-        shared.update(|state| state.standings.extend(rest));
-        return;
+    while let Some((id, sighting, basis)) = claims.next() {
+        match claim(id, &sighting, basis, shared).await {
+            Some(Claim::Won) => break,
+            Some(Claim::Unwritable) => {}
+            Some(Claim::Lost) | None => {
+                let rest = claims.map(|(id, ..)| (id, Standing::Contested));
+                return shared.update(|state| state.standings.extend(rest));
+            }
+        }
     }
     let claim_one = |(id, sighting, basis)| async move { _ = claim(id, &sighting, basis, shared).await };
     stream::iter(claims)
@@ -209,26 +215,39 @@ async fn claim_all(claims: Vec<(i32, Sighting, Basis)>, shared: &Shared) {
         .await;
 }
 
-pub(super) async fn claim(id: i32, sighting: &Sighting, basis: Basis, shared: &Shared) -> Claim {
+/// `None` if the host has not answered.
+pub(super) async fn claim(id: i32, sighting: &Sighting, basis: Basis, shared: &Shared) -> Option<Claim> {
     let name = shared.name_of(id);
     let outcome = survey::claim((id, &name), sighting, basis, shared).await;
-    let standing = match &outcome {
-        Ok(Claim::Won) => shared.own(Instant::now()),
-        Ok(Claim::Lost) => Standing::Contested,
-        // A host with a full disk must still obey.
-        Err(error) => {
-            tracing::warn!("hosts: cannot record on {name} that this front-end manages it: {error}");
-            Standing::Own {
-                recorded_run: sighting.first_word.clone(),
-                at: Instant::now(),
-            }
+    match (&outcome, &sighting.record) {
+        (Ok(Claim::Won), Some(record)) if basis.replaces_another() => {
+            tracing::info!("hosts: {name} was taken from {}", record.front_end);
         }
-    };
-    if let (Ok(Claim::Won), Some(record), true) = (&outcome, &sighting.record, basis.replaces_another()) {
-        tracing::info!("hosts: {name} was taken from {}", record.front_end);
+        (Ok(Claim::Won | Claim::Lost), _) => {}
+        (Ok(Claim::Unwritable), _) => tracing::warn!("hosts: {name} {UNWRITABLE}"),
+        (Err(error), _) => {
+            tracing::warn!("hosts: cannot record on {name} that this front-end manages it: {error}");
+        }
     }
+    let outcome = outcome.ok();
+    let standing = standing_after(outcome, sighting, basis, &shared.me.run);
     shared.update(|state| _ = state.standings.insert(id, standing));
-    outcome.unwrap_or(Claim::Won)
+    outcome
+}
+
+fn standing_after(outcome: Option<Claim>, sighting: &Sighting, basis: Basis, run: &str) -> Standing {
+    let at = Instant::now();
+    let own = |run: &str| Standing::Own {
+        recorded_run: run.to_owned(),
+        at,
+    };
+    match outcome {
+        Some(Claim::Won) => own(run),
+        Some(Claim::Lost) => Standing::Contested,
+        // A host must still obey its own manager. The record of another one would let both command it.
+        Some(Claim::Unwritable) if !basis.replaces_another() => own(&sighting.first_word),
+        Some(Claim::Unwritable) | None => Standing::Unreachable { at },
+    }
 }
 
 impl Shared {
@@ -242,5 +261,30 @@ impl Shared {
     pub(super) fn name_of(&self, id: i32) -> String {
         let state = self.state.borrow();
         state.hosts.get(&id).map_or_default(|host| host.name.clone())
+    }
+}
+
+#[test]
+fn a_host_is_own_only_after_a_claim_that_was_seen_to_replace_any_other_manager() {
+    let sighting = Sighting {
+        first_word: "recorded".to_owned(),
+        record: None,
+        asked: None,
+        answer: decide::Answer::Nobody,
+        unanswered: Duration::ZERO,
+    };
+    for (outcome, basis, expected) in [
+        (Some(Claim::Won), Basis::Abandoned, Some("now")),
+        (Some(Claim::Unwritable), Basis::Continuation, Some("recorded")),
+        (Some(Claim::Unwritable), Basis::Abandoned, None),
+        (Some(Claim::Lost), Basis::Unclaimed, None),
+        (None, Basis::Abandoned, None),
+        (None, Basis::Unclaimed, None),
+    ] {
+        let accepted = match standing_after(outcome, &sighting, basis, "now") {
+            Standing::Own { recorded_run, .. } => Some(recorded_run),
+            _ => None,
+        };
+        assert_eq!(accepted.as_deref(), expected, "{outcome:?} {basis:?}");
     }
 }

@@ -1,4 +1,12 @@
 //! Whether this front-end takes a host, waits or stands back. Pure.
+//!
+//! Guarantees:
+//!
+//! - A manager that answers any of its hosts keeps all of them.
+//! - A front-end that has stood back takes a host only from a manager whose address it has, and only with a recovery.
+//! - A restore needs no step once its original is gone.
+//!
+//! It assumes that a manager which no host has reached for [`GONE_AFTER`] is gone. If that is wrong, the hosts refuse that manager.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -56,6 +64,8 @@ pub(super) struct Case {
     pub(super) is_new: bool,
     /// The installation for which this front-end has stood back.
     pub(super) yielded_to: Option<FrontEndId>,
+    /// Whether this run has tried to claim the host as [`Basis::Outdated`].
+    pub(super) was_outdated: bool,
     /// For how long this front-end has waited for the host's manager.
     pub(super) waited: Duration,
 }
@@ -142,7 +152,9 @@ pub(super) fn all(
                 objection.clone()
             }
             // Other hosts show that the database is the latest one, so this host has only missed very many runs.
-            (Verdict::Claim(Basis::Outdated), ..) if is_current && case.yielded_to.is_none() => {
+            (Verdict::Claim(Basis::Outdated), ..)
+                if is_current && case.yielded_to.is_none() && !case.was_outdated =>
+            {
                 Verdict::Claim(Basis::Abandoned)
             }
             _ => verdict.clone(),
@@ -173,7 +185,12 @@ pub(super) fn one(case: &Case, moment: Moment, me: &Me) -> Verdict {
         return without_record(case, sighting, yielded_to, moment);
     };
     if record.run == me.run {
-        return Verdict::Own;
+        // A claim can arrive although its answer does not. The recovery is then still due.
+        return if case.was_outdated {
+            Verdict::Claim(Basis::Outdated)
+        } else {
+            Verdict::Own
+        };
     }
     let other = &record.front_end;
     let is_own_past = me.has_run(&record.run);

@@ -44,6 +44,13 @@ ask() {
   answer=${lines[1]}
 }
 
+# A front-end from packages that has come back to the host leaves the record of its predecessor as it is.
+ask_agents_address() {
+  local recorded="$address $port" record=
+  find_manager && [[ "$address $port" != "$recorded" ]] && ask "$1"
+  [[ $answer == listener ]] || answer=
+}
+
 # survey PURPOSE: changes nothing.
 survey() {
   local since
@@ -53,6 +60,7 @@ survey() {
   [[ ${record%% *} != "$run" ]] && find_manager || return 0
   fact asked "$address $port"
   ask "$1"
+  [[ $answer || ! $record ]] || ask_agents_address "$1"
   fact answer "$answer"
   if [[ -e $folder/unanswered ]] && since=$(stat -c %Y "$folder/unanswered" 2>/dev/null); then fact unanswered $(($(date +%s) - since)); fi
 }
@@ -71,17 +79,22 @@ signing() {
 # claim EXPECTED_RUN REPLACED_RUNS HOST_ID KEY: writes this run's record, unless another front-end has written one since the survey.
 # The key is the record's second line, so it goes when any other front-end claims the host.
 claim() {
-  [[ -d $folder ]] || mkdir -p "$folder" || exit
-  exec 9>"$folder/lock" || exit
+  { mkdir -p "$folder" && exec 9>"$folder/lock"; } 2>/dev/null
   # A home on a file server may have no locks.
   flock --timeout 5 9 2>/dev/null
   read_record
   [[ ${record%% *} == "$1" || ${record%% *} == "$run" ]] || { fact claim lost; exit; }
-  install -m 600 /dev/null "$folder/new" || exit
-  printf '%s\n' "$run $3 $own_address $own_words $2" "$4" >"$folder/new" && mv "$folder/new" "$folder/owner" || exit
+  write_record "$run $3 $own_address $own_words $2" "$4" 2>/dev/null || { fact claim unwritable; exit; }
   [[ ! -e $folder/unanswered ]] || rm -f "$folder/unanswered"
   exec 9>&-
   fact claim won
+}
+
+# write_record LINE...: a full disk has no room for a new file, but the block of the old one can be overwritten.
+write_record() {
+  install -m 600 /dev/null "$folder/new" && printf '%s\n' "$@" >"$folder/new" && mv "$folder/new" "$folder/owner" && return
+  rm -f "$folder/new"
+  [[ -s $folder/owner ]] && printf '%s\n' "$@" | dd of="$folder/owner" bs=4096 iflag=fullblock conv=notrunc,fsync status=none
 }
 
 # dismiss HOST_ID: follows the claim of another installation's host. monitord replaces only the agent with its own id of the host.

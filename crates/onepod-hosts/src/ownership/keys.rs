@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use one_objects::xml::Document;
+use onepod_database::json_row::JsonRow;
 use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
-use onepod_os::files::versioned::{self, Versioned};
+use onepod_os::files::versioned::Versioned;
 use onepod_os::format::hexadecimal;
 use ring::hmac::{self, HMAC_SHA256};
 use serde::{Deserialize, Serialize};
 
-const ROW: &str = "ONEPOD_REPORT_KEYS";
+const ROW: JsonRow = JsonRow::new("ONEPOD_REPORT_KEYS", "KEYS");
 
 const SECRET_BYTES: usize = 32;
 
@@ -39,31 +39,19 @@ impl Keys {
 
     /// Generates new keys if the database has none that this release can read. Each start gives the hosts their keys again.
     pub(super) async fn load(rows: Rows<'_>) -> Result<Self, BoxError> {
-        let mut found = rows
-            .select(["0", "body"], "system_attributes", &format!("name = '{ROW}'"))
-            .await?;
-        let Some((_, body)) = found.pop_first() else {
+        let Some(body) = ROW.body(rows).await? else {
             return Ok(Self::generate());
         };
-        Ok(Self::parse(&body).unwrap_or_else(|error| {
+        Ok(JsonRow::parse(&body).unwrap_or_else(|error| {
             tracing::warn!(
-                "hosts: they get new keys for their reports, because {ROW} cannot be read: {error}"
+                "hosts: they get new keys for their reports, because the stored ones cannot be read: {error}"
             );
             Self::generate()
         }))
     }
 
-    fn parse(body: &str) -> Result<Self, BoxError> {
-        let json = BASE64_STANDARD.decode(Document::parse(body)?.root().text())?;
-        Ok(versioned::parse(&json)?)
-    }
-
     pub(super) async fn store(&self, rows: Rows<'_>) -> Result<(), BoxError> {
-        let text = BASE64_STANDARD.encode(versioned::to_json(self)?);
-        // The vendor's tools expect XML in every body.
-        let statement =
-            format!("REPLACE INTO system_attributes (name, body) VALUES ('{ROW}', '<KEYS>{text}</KEYS>')");
-        Ok(rows.commit(&[statement]).await?)
+        Ok(rows.commit(&[ROW.replacement(self)?]).await?)
     }
 
     pub(super) fn of_host(&self, host: i32) -> String {

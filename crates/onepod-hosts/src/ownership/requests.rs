@@ -15,13 +15,13 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
-use super::{Pod, Shared, admit, take_over};
+use super::{Pod, Shared, admit, storage, take_over};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Request {
     /// The destination of ssh.
     Admit(String),
-    /// From the datastore driver (`image/drivers/shared_storage.rb`).
+    /// From the drivers of datastores and transfers (`image/drivers/shared_storage.rb`).
     ExpectOwnStorage,
     /// The names of hosts; without any, all.
     TakeOver(Vec<String>),
@@ -84,7 +84,7 @@ async fn answer(stream: UnixStream, shared: &Shared, pod: &impl Pod) -> Result<(
     stream.read_line(&mut request).await?;
     let answer = match serde_json::from_str(&request)? {
         Request::Admit(destination) => line(&admit::admit(&destination, shared).await)?,
-        Request::ExpectOwnStorage => line(&admit::expect_own_storage(shared).await)?,
+        Request::ExpectOwnStorage => line(&storage::expect_own_files(shared).await)?,
         Request::TakeOver(names) => {
             let outcome = Box::pin(take_over::carry_out(&names, shared, pod)).await;
             line(&outcome.map_err(|error| error.to_string()))?

@@ -22,6 +22,8 @@ pub(super) enum Claim {
     Won,
     /// Another front-end has written its record since the survey.
     Lost,
+    /// The host has kept its record, because it cannot write.
+    Unwritable,
 }
 
 pub(super) async fn survey(
@@ -64,6 +66,7 @@ pub(super) async fn survey(
     })
 }
 
+/// After an error, the record may have been written or not.
 pub(super) async fn claim(
     (id, name): (i32, &str),
     sighting: &Sighting,
@@ -81,6 +84,7 @@ pub(super) async fn claim(
     }
     match run(name, &call, shared).await?.get("claim")? {
         "won" => Ok(Claim::Won),
+        "unwritable" => Ok(Claim::Unwritable),
         _ => Ok(Claim::Lost),
     }
 }

@@ -10,14 +10,14 @@ use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use serde::{Deserialize, Serialize};
-use tokio::sync::MutexGuard;
+use tokio::time::Instant;
 
-use super::contest::{CONCURRENT_LOGINS, Outdated};
+use super::contest::{CONCURRENT_LOGINS, Outdated, UNWRITABLE};
 use super::decide::{Answer, Basis};
 use super::question::Purpose;
 use super::requests::{self, Request};
 use super::survey::{self, Claim};
-use super::{Pod, Shared, collisions, yielded};
+use super::{Pod, Shared, Standing, collisions, yielded};
 use crate::guard::Admission;
 
 const LISTING_TIMEOUT: Duration = Duration::from_secs(30);
@@ -77,7 +77,9 @@ pub(super) async fn carry_out(
     shared: &Shared,
     pod: &impl Pod,
 ) -> Result<Outcome, BoxError> {
-    let turn = shared.contest.lock().await;
+    let Some(_turn) = shared.turn().await else {
+        return fail(NOT_RUNNING);
+    };
     shared.list_again(LISTING_TIMEOUT).await;
     let mut wanted = BTreeMap::new();
     {
@@ -119,15 +121,14 @@ pub(super) async fn carry_out(
             Err(error) => _ = left.insert(name, error.to_string()),
         }
     }
-    let mut outcome = claim_and_restart(sightings, turn, shared, pod).await?;
+    let mut outcome = claim_and_restart(sightings, shared, pod).await?;
     outcome.left.extend(left);
     Ok(outcome)
 }
 
-/// The guard goes on refusing these hosts until the restart.
+/// The caller has the [`Shared::turn`]. The guard goes on refusing these hosts until the restart.
 pub(super) async fn claim_and_restart(
     sightings: Outdated,
-    turn: MutexGuard<'_, ()>,
     shared: &Shared,
     pod: &impl Pod,
 ) -> Result<Outcome, BoxError> {
@@ -137,6 +138,7 @@ pub(super) async fn claim_and_restart(
     }
     // First, so that a front-end that is killed after a claim recovers too.
     pod.request_recovery().await?;
+    shared.update(|state| state.outdated.extend(sightings.keys()));
     outcome.has_earlier_release = sightings
         .values()
         .any(|sighting| sighting.answer == Answer::Listener);
@@ -151,18 +153,24 @@ pub(super) async fn claim_and_restart(
         .collect()
         .await;
     for (id, name, claimed) in claims {
-        match claimed {
-            Ok(Claim::Won) => _ = outcome.taken.insert(id, name),
-            Ok(Claim::Lost) => {
-                let reason = "another front-end has just claimed it";
-                outcome.left.insert(name, reason.to_owned());
+        let reason = match claimed {
+            Ok(Claim::Won) => {
+                outcome.taken.insert(id, name);
+                continue;
             }
-            Err(error) => _ = outcome.left.insert(name, error.to_string()),
-        }
+            Ok(Claim::Lost) => "another front-end has just claimed it".to_owned(),
+            Ok(Claim::Unwritable) => format!("it {UNWRITABLE}"),
+            Err(error) => error.to_string(),
+        };
+        outcome.left.insert(name, reason);
+        // An undecided host would be tried again every few seconds.
+        let standing = Standing::Unreachable { at: Instant::now() };
+        shared.update(|state| _ = state.standings.insert(id, standing));
     }
-    if !outcome.taken.is_empty() {
-        // A contest would find this run's records, and return the hosts to service without the recovery.
-        std::mem::forget(turn);
+    if outcome.taken.is_empty() {
+        pod.withdraw_recovery().await?;
+    } else {
+        shared.update(|state| state.is_restarting = true);
         pod.restart("hosts were taken over, and their guests must be compared with the database");
     }
     Ok(outcome)

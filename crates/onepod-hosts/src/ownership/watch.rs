@@ -156,10 +156,12 @@ async fn hold_contests(shared: &Shared, pod: &impl Pod) {
 }
 
 async fn hold_contest(shared: &Shared, pod: &impl Pod) -> Result<(), BoxError> {
-    let turn = shared.contest.lock().await;
+    let Some(_turn) = shared.turn().await else {
+        return Ok(());
+    };
     let outdated = Box::pin(contest::run(Moment::Running, shared, &pod.settings())).await?;
-    if !outdated.is_empty() {
-        take_over::claim_and_restart(outdated, turn, shared, pod).await?;
+    let outcome = take_over::claim_and_restart(outdated, shared, pod).await?;
+    if !outcome.taken.is_empty() {
         return Ok(());
     }
     align_states(shared, pod).await

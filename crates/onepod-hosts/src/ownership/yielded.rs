@@ -1,21 +1,20 @@
 //! The hosts on which this front-end stands back. They are offline in its database, so that oned neither monitors them, nor schedules
 //! guests on them, nor runs the hooks of a failed host. A row of the same database has their earlier states.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use one_objects::host;
-use one_objects::xml::Document;
 use onepod_database::clone;
+use onepod_database::json_row::JsonRow;
 use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
-use onepod_os::files::versioned::{self, Versioned};
+use onepod_os::files::versioned::Versioned;
 use serde::{Deserialize, Serialize};
 
 use super::record::FrontEndId;
 use crate::HostState;
 
-const ROW: &str = "ONEPOD_YIELDED_HOSTS";
+const ROW: JsonRow = JsonRow::new("ONEPOD_YIELDED_HOSTS", "HOSTS");
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Yielded {
@@ -60,19 +59,15 @@ impl Service {
     }
 }
 
-pub(super) async fn load(rows: Rows<'_>) -> Result<Yielded, BoxError> {
-    let mut found = rows
-        .select(["0", "body"], "system_attributes", &format!("name = '{ROW}'"))
-        .await?;
-    let Some((_, body)) = found.pop_first() else {
-        return Ok(Yielded::default());
-    };
-    parse(&body)
+/// The ids of the hosts that are offline although no operator has switched them off.
+pub async fn offline_to_stand_back(rows: Rows<'_>) -> Result<BTreeSet<i32>, BoxError> {
+    let mut hosts = load(rows).await?.hosts;
+    hosts.retain(|_, entry| entry.before != Service::Offline);
+    Ok(hosts.into_keys().collect())
 }
 
-fn parse(body: &str) -> Result<Yielded, BoxError> {
-    let json = BASE64_STANDARD.decode(Document::parse(body)?.root().text())?;
-    Ok(versioned::parse(&json)?)
+pub(super) async fn load(rows: Rows<'_>) -> Result<Yielded, BoxError> {
+    Ok(ROW.load(rows).await?.unwrap_or_default())
 }
 
 impl Yielded {
@@ -89,15 +84,12 @@ impl Yielded {
         Ok(rows.commit(&statements).await?)
     }
 
-    /// The vendor's tools expect XML in every body.
     fn statement(&self) -> Result<String, BoxError> {
         if self.hosts.is_empty() {
-            return Ok(format!("DELETE FROM system_attributes WHERE name = '{ROW}'"));
+            Ok(ROW.deletion())
+        } else {
+            ROW.replacement(self)
         }
-        let text = BASE64_STANDARD.encode(versioned::to_json(self)?);
-        Ok(format!(
-            "REPLACE INTO system_attributes (name, body) VALUES ('{ROW}', '<HOSTS>{text}</HOSTS>')"
-        ))
     }
 }
 
@@ -108,5 +100,8 @@ fn reads_the_row_of_ec7167d7() {
         manager: FrontEndId::new("10.215.63.1", 4124, "eead2155", Some("production/opennebula")),
         before: Service::Enabled,
     };
-    assert_eq!(parse(stored).unwrap().hosts, [(0, entry)].into());
+    assert_eq!(
+        JsonRow::parse::<Yielded>(stored).unwrap().hosts,
+        [(0, entry)].into()
+    );
 }

@@ -1,6 +1,6 @@
 # The front-end is the run "now" of the installation "own", after the run "earlier".
 # record: the run, the installation and the replaced runs. answer: who is at the manager's address. yielded: for whom this one has stood
-# back. Times are in seconds.
+# back. outdated: this run has tried to take the host over. Times are in seconds.
 
 an ordinary restart:
   hosts:
@@ -71,6 +71,8 @@ the original of that copy stops:
   hosts: [{record: earlier own, answer: nobody, yielded: own, waited: 9000, verdict: StandBack}]
 the front-end was killed after it had taken the host over:
   hosts: [{record: earlier own x, answer: nobody, yielded: other, verdict: Outdated}]
+the answer to a take-over was lost:
+  hosts: [{record: now own x, answer: nobody, yielded: other, outdated: true, verdict: Outdated}]
 the copy gets the address of its original:
   hosts: [{record: x other, answer: myself, yielded: other, verdict: Outdated}]
 the volumes come from a snapshot:

@@ -47,6 +47,8 @@ struct Host {
     #[serde(default)]
     new: bool,
     #[serde(default)]
+    outdated: bool,
+    #[serde(default)]
     yielded: Option<String>,
     verdict: String,
 }
@@ -75,6 +77,7 @@ impl Host {
             sighting: (self.answer != "no-login").then_some(found),
             is_new: self.new,
             yielded_to: self.yielded.as_deref().map(id),
+            was_outdated: self.outdated,
             waited: Duration::from_secs(self.waited),
         }
     }
@@ -189,6 +192,7 @@ impl World {
             sighting: Some(self.sighting(index)),
             is_new: false,
             yielded_to: yielded_to.clone(),
+            was_outdated: false,
             waited: GONE_AFTER,
         };
         match one(&case, moment, me) {

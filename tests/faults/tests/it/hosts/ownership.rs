@@ -161,7 +161,7 @@ fn an_exact_copy_changes_nothing_and_gets_no_disk(bed: &mut TestBed) -> Result<(
     front_end.run(&["test", "-e", &wait_for_image(IMAGE_ERROR)?])?;
     front_end
         .exec(&[], &["onepod", "backup", "now"])?
-        .expect_exit(1, &["another installation manages all hosts"])?;
+        .expect_exit(1, &["another installation manages hosts of this cloud"])?;
 
     // An earlier release leads the route to itself.
     host.run(&format!(
@@ -264,6 +264,27 @@ fn a_take_over_overwrites_no_guest_with_the_same_id(bed: &mut TestBed) -> Result
     front_end.run(&take_over)?;
     ensure!(hosts.first.run(guest)? == before, "the guest has changed");
     Ok(())
+}
+
+/// Otherwise both would command that host.
+#[fault]
+fn a_full_host_learns_of_its_new_manager(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("guests on libvirt") {
+        return Ok(());
+    }
+    bed.pod.set("OPENNEBULA_INSTALLATION_NAME", "original");
+    let (hosts, mut original) = start(bed, 71)?;
+    let mut copy = Copy::of(bed)?;
+    copy.pod.set("OPENNEBULA_INSTALLATION_NAME", "successor");
+    original.stop()?;
+    hosts.first.run(
+        "set -e; cd ~oneadmin; pkill -KILL -f 'monitord-client[.]rb'; touch --date='-2 minutes' $(echo .front-end/*/)unanswered
+         cp -a .front-end /tmp/records; mount -t tmpfs -o size=64k tmpfs .front-end; cp -aT /tmp/records .front-end
+         ! dd if=/dev/zero of=.front-end/filler",
+    )?;
+    let _successor = copy.start(bed)?;
+    let original = bed.start_services()?;
+    wait_for_summary(&original, &["manages host 0: successor (installation"])
 }
 
 /// The first front-end writes no record and has monitord on its port, like one from packages or of an earlier release.
