@@ -12,6 +12,8 @@ module OnepodCheckSources
     ['guard_consoles.rb', 'mads/one_vmm_exec.rb', 'class ExecDriver', 'def get_ssh_stream(', '@shell = ',
      '@vmm.do_action(', '=> :deploy,', '=> domain,', '=> :restore,',
      'ACTION[:snapshot_create],', 'ACTION[:snapshot_delete],'],
+    ['firmware_state.rb', 'mads/one_vmm_exec.rb', '@hypervisor = ', '[dfile, :host]',
+     '[:deploy_id, :dest_host, :host]'],
     ['guard_consoles.rb', 'ruby/ssh_stream.rb', 'class SshStreamCommand', '@stream.open unless @stream.opened?'],
     ['guard_saved_consoles.sh', "#{KVM}/restore", '#!/bin/bash', "\nvirsh --connect $LIBVIRT_URI save-image-dumpxml"],
     ['guard_saved_consoles.sh', "#{KVM}/snapshot_create", '#!/bin/bash',
