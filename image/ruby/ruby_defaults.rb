@@ -16,6 +16,8 @@ when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_consoles'
   require '/usr/share/onepod/guard_domain'
   require '/usr/share/onepod/failed_login'
+  require '/usr/share/onepod/firmware_state'
+  require '/usr/share/onepod/serial_firewall'
   require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_sched\.rb\0}
   require '/usr/share/onepod/when_defined'
