@@ -1,18 +1,27 @@
 //! The timer `showback`: calculates the costs of virtual machines, one month at a time.
 //!
-//! One call holds up to 10,000 records in oned's memory, and ignores all further ones (7.4.0, `calculate_showback`).
+//! One call holds up to 10,000 records in oned's memory, and ignores all further ones (7.4.0, `calculate_showback`). The timer bills
+//! those itself.
 
+use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan as _};
+use one_objects::xml::Document;
 use one_xmlrpc::{Argument, Client, Endpoint};
+use onepod_database::rows::Rows;
 use onepod_database::showback;
 use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_settings::{Settings, auth};
+
+mod costs;
+
+use costs::Tariff;
 
 /// The name of the timer in services.toml.
 pub const UNIT: &str = "showback";
@@ -26,6 +35,9 @@ const API_URL: &str = "ONE_XMLRPC";
 
 const CALL_TIMEOUT: Duration = Duration::from_hours(1);
 
+/// Their records are in memory together.
+const MACHINES_PER_STATEMENT: usize = 100;
+
 pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> Result<(), BoxError> {
     let Some(first) = showback::first_record(settings, paths).await? else {
         return Ok(());
@@ -35,7 +47,6 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     let start_of = |month: Date| zone.to_timestamp(month.into());
     let current = month_of(Timestamp::now());
     let client = log_in(settings, oned, paths).await?.with_timeout(CALL_TIMEOUT);
-    let mut failure = None;
     // The newest month comes first, in case the timer's limit ends the run.
     for date in current
         .series(-1.month())
@@ -50,19 +61,61 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
                 &[month, year, month, year].map(Argument::Int),
             )
             .await?;
-        let unbilled = showback::unbilled(time, settings, paths).await?;
-        if unbilled > 0 {
-            let text = format!(
-                "{unbilled} VMs have incomplete costs for {year}-{month:02}, because oned reads only 10,000 records of a month. Bill them from `oneacct`"
+        Box::pin(bill_the_rest(date, &time, oned, settings, paths)).await?;
+    }
+    Ok(())
+}
+
+/// `time` is the past of the month. The rows pass oned, so that the servers of OpenNebula's Raft all get them.
+async fn bill_the_rest(
+    month: Date,
+    time: &Range<Timestamp>,
+    oned: &Endpoint,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BoxError> {
+    let tariff = Tariff::read(&oned_conf::Document::parse(
+        files::read(&paths.oned_conf())?.unwrap_or_default(),
+    )?);
+    let seconds = time.start.as_second()..time.end.as_second();
+    for machines in showback::unbilled(time, settings, paths)
+        .await?
+        .chunks(MACHINES_PER_STATEMENT)
+    {
+        let range = machines[0]..=machines[machines.len() - 1];
+        let records = showback::records(range, time, settings, paths).await?;
+        let mut rows = Vec::new();
+        for of_machine in records.chunk_by(|(_, one), (_, other)| one == other) {
+            let id = of_machine[0].1;
+            let documents: Vec<_> = of_machine
+                .iter()
+                .filter_map(|(xml, _)| Document::parse(xml).ok())
+                .collect();
+            let bill = tariff.bill(
+                id,
+                &Vec::from_iter(documents.iter().map(Document::root)),
+                month,
+                &seconds,
             );
-            tracing::warn!("showback: {text}");
-            // An older month has been billed, and must not fail the timer for ever.
-            if date >= current.checked_sub(1.month())? {
-                failure = Some(text);
-            }
+            let body = bill.map(|bill| Rows::new(settings, paths).literal(&bill));
+            rows.extend(body.map(|body| format!("({id}, {}, {}, {body})", month.year(), month.month())));
+        }
+        if !rows.is_empty() {
+            let statement = format!(
+                "REPLACE INTO vm_showback (vmid, year, month, body) VALUES {}",
+                rows.join(", ")
+            );
+            // The timer's own login may not send statements.
+            let client = auth::log_in(oned, None, paths).await?;
+            client
+                .execute(
+                    "one.system.sql",
+                    &[Argument::Text(&statement), Argument::Bool(false)],
+                )
+                .await?;
         }
     }
-    failure.map_or(Ok(()), |text| Err(text.into()))
+    Ok(())
 }
 
 async fn log_in(settings: &Settings, oned: &Endpoint, paths: &Paths) -> Result<Client, BoxError> {

@@ -1,6 +1,6 @@
-//! For which time the database has accounting records, and whether they have costs.
+//! For which time the database has accounting records, and those that oned leaves without costs.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use jiff::Timestamp;
 use onepod_os::paths::Paths;
@@ -20,14 +20,39 @@ pub async fn first_record(settings: &Settings, paths: &Paths) -> Result<Option<T
         .and_then(|(_, second)| Timestamp::from_second(*second).ok()))
 }
 
-/// How many machines have a record in this time that is beyond oned's limit. Their costs are missing, partial or those of an earlier night.
-pub async fn unbilled(time: Range<Timestamp>, settings: &Settings, paths: &Paths) -> Result<i64, QueryError> {
-    let (start, end) = (time.start.as_second(), time.end.as_second());
+/// The machines with a record in this time that is beyond oned's limit, in ascending order. Their costs are missing, partial or those
+/// of an earlier night.
+pub async fn unbilled(
+    time: &Range<Timestamp>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Vec<i32>, QueryError> {
     let query = format!(
-        "SELECT '', CAST(COUNT(DISTINCT vid) AS CHAR) FROM (SELECT vid, stime FROM history WHERE stime < {end} \
-         AND (etime > {start} OR etime = 0) ORDER BY vid, seq LIMIT {} OFFSET {MAX_RECORDS}) AS ignored WHERE stime > 0",
+        "SELECT '', CAST(vid AS CHAR) FROM (SELECT vid FROM history WHERE {} ORDER BY vid, seq LIMIT {} OFFSET {MAX_RECORDS}) \
+         AS ignored GROUP BY vid ORDER BY vid",
+        during(time),
         i64::MAX
     );
     let rows = query::numbers(&query, settings, paths).await?;
-    Ok(rows.first().map_or(0, |(_, count)| *count))
+    Ok(rows.into_iter().map(|(_, id)| id).collect())
+}
+
+/// The XML of these machines' records in this time, each with its machine, in their order.
+pub async fn records(
+    machines: RangeInclusive<i32>,
+    time: &Range<Timestamp>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Vec<(String, i32)>, QueryError> {
+    let (first, last) = machines.into_inner();
+    let query = format!(
+        "SELECT body, CAST(vid AS CHAR) FROM history WHERE vid BETWEEN {first} AND {last} AND {} ORDER BY vid, seq",
+        during(time)
+    );
+    query::numbers(&query, settings, paths).await
+}
+
+fn during(time: &Range<Timestamp>) -> String {
+    let (start, end) = (time.start.as_second(), time.end.as_second());
+    format!("stime < {end} AND (etime > {start} OR etime = 0)")
 }

@@ -58,7 +58,9 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
     let front_end = bed.start_services()?;
     bed.query(
         "USE opennebula; INSERT INTO history SELECT seq, 0, CONCAT('<HISTORY><OID>', seq, '</OID><STIME>', @start := UNIX_TIMESTAMP() - seq * 2000000,
-         '</STIME><ETIME>', @start + 5000000, '</ETIME><VM><TEMPLATE><CPU>1</CPU><CPU_COST>2</CPU_COST></TEMPLATE></VM></HISTORY>'),
+         '</STIME><ETIME>', @start + 5000000, '</ETIME><RSTIME>', @start + 900, '</RSTIME><RETIME>', @start + 4000000, '</RETIME><VM><NAME>größe</NAME>
+         <TEMPLATE><CPU>1</CPU><CPU_COST>2</CPU_COST><MEMORY>64</MEMORY><MEMORY_COST>0.1</MEMORY_COST><DISK_COST>0.3</DISK_COST>
+         <DISK><SIZE>7</SIZE></DISK></TEMPLATE></VM></HISTORY>'),
          @start, @start + 5000000 FROM seq_3_to_20",
     )?;
     let costs = || bed.query("SELECT body FROM opennebula.vm_showback ORDER BY vmid, year, month");
@@ -76,17 +78,17 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
             Ok(())
         })?;
     }
+    // oned reads only so many records. These put those above beyond that limit, in each of their months.
     bed.query(
-        "USE opennebula; DELETE FROM history; INSERT INTO history SELECT seq, 0, CONCAT('<HISTORY><OID>', seq, '</OID><STIME>',
-         @start := UNIX_TIMESTAMP() - 5, '</STIME></HISTORY>'), @start, 0 FROM seq_101_to_10107",
+        "USE opennebula; DELETE FROM vm_showback; INSERT INTO history SELECT 0, seq, '<HISTORY><OID>0</OID></HISTORY>',
+         UNIX_TIMESTAMP() - 20 * 2000000, 0 FROM seq_1_to_10000",
     )?;
-    bed.query(
-        "USE opennebula; INSERT INTO vm_showback SELECT seq, YEAR(NOW()), MONTH(NOW()), 'earlier' FROM seq_101_to_10105",
-    )?;
-    let failure = front_end.run(&["sh", "-c", "! onepod restart showback 2>&1"])?;
-    let stale = bed.query("SELECT COUNT(*) FROM opennebula.vm_showback WHERE body = 'earlier'")?;
-    ensure!(stale.trim() == "5", "this oned has another limit: {stale}");
-    expect(&failure, &["7 VMs have incomplete costs"])
+    front_end.run(&["oneshowback", "calculate"])?;
+    ensure!(costs()?.is_empty(), "this oned has another limit");
+    front_end.run(&["onepod", "restart", "showback"])?;
+    let found = costs()?;
+    ensure!(found == expected, "{found}\n{expected}");
+    Ok(())
 }
 
 #[fault]
