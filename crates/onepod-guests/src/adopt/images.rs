@@ -121,6 +121,9 @@ fn correct(image: Node<'_>, disk: Node<'_>, vm: Node<'_>, edits: &mut Edits) {
                 .collect();
             edits.replace(image, "SNAPSHOTS", format!("<SNAPSHOTS>{content}</SNAPSHOTS>"));
         }
+    } else if disk.string("CLONE") == "YES" && image.string("PERSISTENT") == "1" {
+        // The disk may be based on the image's file, which the next guest of a persistent image would write to.
+        edits.set(image, "PERSISTENT", &0);
     }
 }
 
@@ -167,4 +170,24 @@ fn document(id: i32, name: &str, owner: &Owner, disk: Node<'_>) -> String {
         ),
     ];
     format!("<IMAGE>{}{FIXED}</IMAGE>", elements.concat())
+}
+
+#[test]
+fn an_image_is_persistent_as_the_adopted_disk_says() {
+    for (before, disk, expected) in [
+        (0, "<PERSISTENT>YES</PERSISTENT><CLONE>NO</CLONE>", 1),
+        (1, "<CLONE>YES</CLONE>", 0),
+        (
+            1,
+            "<PERSISTENT>YES</PERSISTENT><SAVE>NO</SAVE><CLONE>YES</CLONE>",
+            0,
+        ),
+    ] {
+        let vm = format!("<VM><DISK>{disk}</DISK></VM>");
+        let vm = xml::Document::parse(&vm).unwrap();
+        let disk = vm.root().all("DISK")[0];
+        let image = format!("<IMAGE><PERSISTENT>{before}</PERSISTENT><SIZE/></IMAGE>");
+        let image = xml::edit(&image, |image, edits| correct(image, disk, vm.root(), edits)).unwrap();
+        assert!(image.contains(&element("PERSISTENT", &expected)), "{image}");
+    }
 }
