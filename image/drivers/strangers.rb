@@ -9,6 +9,8 @@ require_relative 'place'
 class OnepodStrangers
   # In a machine's directory on the front-end. It says that Ceph had none of its volumes before its first deployment.
   OWN_VOLUMES = '/var/lib/one/vms/%<id>s/own-volumes'
+  # It makes the front-end look for further strangers, and skip their ids (crates/onepod-guests/src/strangers.rs).
+  MET = '/run/onepod/met-stranger'
   CEPH_OPTIONS = { 'CEPH_USER' => '--id', 'CEPH_CONF' => '--conf', 'CEPH_KEY' => '--keyfile' }.freeze
   CEPH_DEFAULTS = '/var/lib/one/remotes/etc/datastore/ceph/ceph.conf'
 
@@ -59,6 +61,7 @@ class OnepodStrangers
   end
 
   def refuse(finding)
+    FileUtils.touch(MET)
     raise OnepodRefusal, "#{finding} with the id #{@id}. Use another host or datastore, or create the VM again."
   end
 
@@ -68,14 +71,21 @@ class OnepodStrangers
     return [] if File.exist?(format(OWN_VOLUMES, id: @id))
 
     @machine.get_elements('TEMPLATE/DISK[TM_MAD="ceph"]').filter_map do |disk|
-      options = CEPH_OPTIONS.flat_map { |name, option| disk.text(name) ? [option, disk.text(name)] : [] }
-      [*options, volume(disk)].join(' ') unless disk.text('CLONE') == 'NO'
+      [*ceph_options(disk), volume(disk)].join(' ') unless disk.text('CLONE') == 'NO'
     end
+  end
+
+  def ceph_options(disk)
+    CEPH_OPTIONS.flat_map { |name, option| disk.text(name) ? [option, disk.text(name)] : [] }
+  end
+
+  def pool(disk)
+    disk.text('POOL_NAME') || File.read(CEPH_DEFAULTS)[/^POOL_NAME="?([^"\s]+)/, 1]
   end
 
   def volume(disk)
     source = disk.text('SOURCE').to_s
-    source = "#{disk.text('POOL_NAME') || File.read(CEPH_DEFAULTS)[/^POOL_NAME="?([^"\s]+)/, 1]}/one-sys" if source.empty?
+    source = "#{pool(disk)}/one-sys" if source.empty?
     "#{source}-#{@id}-#{disk.text('DISK_ID')}"
   end
 end

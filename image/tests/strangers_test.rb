@@ -14,6 +14,11 @@ class StrangersTest < HostsTest
               'MV local a:/0/7 b:POD//0/7 7 0', 'PREMIGRATE local a b POD/0/7 7 0', 'FAILMIGRATE ssh a b POD/0/7 7 0',
               'DELETE local b:POD/0/7/disk.0 7 1', 'DELETE local b:POD/0/7 7 0'].freeze
 
+  def setup
+    super
+    replace(OnepodStrangers, :MET, "#{@pod}/met")
+  end
+
   def test_no_command_reaches_a_strangers_folder
     { '<VM><STIME>1</STIME>' => "b has another cloud's guest", '<VM><STIME>2</STIME>' => 'accepted',
       '' => 'accepted' }.each do |document, expected|
@@ -25,6 +30,7 @@ class StrangersTest < HostsTest
   def test_a_running_stranger_counts_in_any_datastore
     program('virsh', 'echo "<one:stime>1</one:stime>"')
     assert_includes transfer(COMMANDS), "b has another cloud's guest with the id 7"
+    assert_path_exists "#{@pod}/met"
   end
 
   def test_a_transfer_looks_once_and_not_where_the_guest_has_booted
@@ -46,15 +52,16 @@ class StrangersTest < HostsTest
 
   def test_the_scheduler_loses_only_the_places_of_that_machine
     replace(OnepodAvoidStrangers, :LIST, write('taken-ids', "7 HOSTS 1\n7 DATASTORES 0\n8 HOSTS 5\n"))
-    match = lambda do |id, hosts, datastores|
-      "<VM><ID>#{id}</ID><HOSTS>#{ids(hosts)}</HOSTS><DATASTORES>#{ids(datastores)}</DATASTORES></VM>"
-    end
-    others = match[8, [1], [5]] + match[17, [1, 5], [0]]
+    others = match(8, [1], [5]) + match(17, [1, 5], [0])
     request = ->(own) { ["<NAME>größe</NAME><REQUIREMENTS>#{own}#{others}</REQUIREMENTS>"].pack('m0') }
-    assert_equal request[match[7, [0, 11], [1]]], OnepodAvoidStrangers.narrow(request[match[7, [0, 1, 11], [0, 1]]])
+    assert_equal request[match(7, [0, 11], [1])], OnepodAvoidStrangers.narrow(request[match(7, [0, 1, 11], [0, 1])])
   end
 
   private
+
+  def match(id, hosts, datastores)
+    "<VM><ID>#{id}</ID><HOSTS>#{ids(hosts)}</HOSTS><DATASTORES>#{ids(datastores)}</DATASTORES></VM>"
+  end
 
   def ids(numbers)
     numbers.map { |id| "<ID>#{id}</ID>" }.join

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use crate::difference::{Difference, DifferenceKind, Objection};
-use crate::front_end::Host;
 use crate::guest::{Guest, Whereabouts};
+use crate::host::Host;
 use crate::images::PersistentImages;
 use crate::record::Record;
 use crate::storage::folder::Folder;

@@ -13,8 +13,9 @@ use onepod_os::error::BoxError;
 use onepod_os::format;
 
 use crate::compare::{self, Known};
-use crate::front_end::{Host, among};
+use crate::front_end::among;
 use crate::guest::{Guest, Whereabouts};
+use crate::host::{Host, Service};
 use crate::images::PersistentImages;
 use crate::record::Record;
 use crate::scan::{Answers, Listings, Question, Timeouts};
@@ -74,6 +75,8 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
     record.sightings = record.sightings.into_iter().map(Guest::unobserved).collect();
 
     let hosts = front_end.hosts().await?;
+    let offline = hosts.iter().filter(|(_, host)| !host.is_awaited());
+    record.offline_in_backup = offline.map(|(name, _)| name.clone()).collect();
     tracing::info!(
         "recovery: looking for guests on {}",
         format::count(hosts.len(), "host", "hosts")
@@ -181,8 +184,8 @@ async fn repeat_once(
     if asks_all || !record.differences.is_empty() || !record.unverified.is_empty() {
         places.insert(Whereabouts::FrontEnd);
     }
-    for (name, host) in front_end.hosts().await? {
-        if host.is_offline {
+    for (name, host) in record.qualify(front_end.hosts().await?) {
+        if host.service == Service::SwitchedOff {
             places.remove(&Whereabouts::Host(name));
         } else if asks_all || !record.examined.contains(&name) {
             places.insert(Whereabouts::Host(name));
@@ -343,9 +346,8 @@ fn note_answers(record: &mut Record, answers: Answers, hosts: &BTreeMap<String, 
                 unread.map(|(datastore, error)| format!("datastore {datastore}: {error}"))
             },
         );
-        let is_awaited = |name: &&str| {
-            !record.examined.contains(*name) && hosts.get(*name).is_none_or(|host| !host.is_offline)
-        };
+        let is_awaited =
+            |name: &&str| !record.examined.contains(*name) && hosts.get(*name).is_none_or(Host::is_awaited);
         match (error, place.host().filter(is_awaited)) {
             (None, _) => record.examined.extend(place.host().map(str::to_owned)),
             (Some(error), Some(name)) => _ = record.silent.insert(name.to_owned(), error),
@@ -408,7 +410,7 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
     if has_repairs {
         unconfirmed.extend(front_end.vms(&unread).await?);
     }
-    let hosts = front_end.hosts().await?;
+    let hosts = record.qualify(front_end.hosts().await?);
     let shared = hosts.iter().filter(|(_, host)| host.is_shared);
     record.shared_hosts = shared.map(|(name, _)| name.clone()).collect();
     let images = if unconfirmed.is_empty() && record.sightings.is_empty() {

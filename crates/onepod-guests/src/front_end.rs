@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use one_objects::host;
 use one_objects::vm::DUMMY_DRIVER;
 use one_objects::xml::{self, Document, Edits, Node};
 use onepod_database::local_files;
 use onepod_database::rows::{LIVE_VMS, Rows};
+use onepod_hosts::ownership::offline_to_stand_back;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::Settings;
 
+use crate::host::Host;
 use crate::vm::Vm;
 
 /// The XML of a large cloud would not fit into the pod's memory at once.
@@ -29,22 +30,6 @@ pub struct FrontEnd<'a> {
     pub(crate) rows: Rows<'a>,
 }
 
-#[derive(Debug, Default)]
-pub(crate) struct Host {
-    pub(crate) id: i32,
-    pub(crate) cluster: i32,
-    pub(crate) driver: String,
-    pub(crate) is_offline: bool,
-    /// Whether it also has the guests of other installations.
-    pub(crate) is_shared: bool,
-}
-
-impl Host {
-    pub(crate) fn runs_containers(&self) -> bool {
-        self.driver == "lxc"
-    }
-}
-
 impl<'a> FrontEnd<'a> {
     pub fn new(settings: &'a Settings, paths: &'a Paths, tools: &'a Tools) -> Self {
         Self {
@@ -55,25 +40,19 @@ impl<'a> FrontEnd<'a> {
         }
     }
 
-    /// The hosts that are machines, by their names.
+    /// The hosts that are machines, by their names. Only a recovery's record knows which of them were offline in the backup.
     pub(crate) async fn hosts(self) -> Result<BTreeMap<String, Host>, BoxError> {
-        let read = |(id, body): (i32, String)| {
+        let yielded = offline_to_stand_back(self.rows).await?;
+        let read = |body: String| {
             let document = Document::parse(&body).ok()?;
-            let root = document.root();
-            let host = Host {
-                id,
-                cluster: root.number("CLUSTER_ID")?,
-                driver: root.string("VM_MAD").to_owned(),
-                is_offline: root.number("STATE") == Some(host::State::Offline),
-                is_shared: root.string("TEMPLATE/SHARED_HOST").eq_ignore_ascii_case("YES"),
-            };
-            (host.driver != DUMMY_DRIVER).then(|| (root.string("NAME").to_owned(), host))
+            let host = Host::read(document.root(), |id| yielded.contains(&id))?;
+            (host.driver != DUMMY_DRIVER).then(|| (document.root().string("NAME").to_owned(), host))
         };
         Ok(self
             .rows
             .bodies("host_pool", "TRUE")
             .await?
-            .into_iter()
+            .into_values()
             .filter_map(read)
             .collect())
     }

@@ -2,7 +2,8 @@
 //!
 //! An examination asks the hosts what they have (`scan`), compares that with the database (`compare`), and takes out of use whatever
 //! differs (`protect`). The first one runs before oned starts, and [`watch`] repeats it until nothing differs. [`adopt`] writes a guest
-//! back into the database, and [`orders`] from before the backup wait for a decision. Nothing here changes a host.
+//! back into the database, and [`orders`] from before the backup wait for a decision. At any time, [`strangers`] asks a new host or
+//! datastore for the guests of other clouds. Nothing here changes a host.
 
 #![expect(
     missing_docs,
@@ -19,6 +20,7 @@ mod examine;
 mod front_end;
 mod guest;
 mod history;
+mod host;
 mod images;
 pub mod orders;
 mod protect;
@@ -28,6 +30,7 @@ mod resolve;
 mod scan;
 mod step;
 mod storage;
+pub mod strangers;
 mod text;
 mod traces;
 mod unfinished;

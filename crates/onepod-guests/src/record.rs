@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::FrontEnd;
 use crate::difference::Difference;
 use crate::guest::{Guest, Whereabouts};
+use crate::host::{Host, Service};
 use crate::storage::folder::Stamps;
 use crate::storage::volumes::Volumes;
 use crate::unreadable::Unreadable;
@@ -42,8 +43,11 @@ pub(crate) struct Record {
     pub(crate) unverified: BTreeSet<i32>,
     /// The hosts that have answered once.
     pub(crate) examined: BTreeSet<String>,
-    /// The other hosts that are not offline, each with its error.
+    /// The other hosts that are awaited, each with its error.
     pub(crate) silent: BTreeMap<String, String>,
+    /// The other hosts that have been offline since the backup.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) offline_in_backup: BTreeSet<String>,
     /// The last news of unconfirmed and unknown guests, by their ids. Only an answer from its place removes an entry.
     pub(crate) sightings: Vec<Guest>,
     /// The pools of Ceph that have been listed.
@@ -164,6 +168,19 @@ impl Record {
             .rows
             .commit(&[format!("DELETE FROM system_attributes WHERE name = '{NAME}'")])
             .await?)
+    }
+
+    /// Tells the hosts that have been offline since the backup from those that an operator has switched off.
+    pub(crate) fn qualify(&mut self, mut hosts: BTreeMap<String, Host>) -> BTreeMap<String, Host> {
+        let is_offline = |name: &String| hosts.get(name).is_some_and(|host| !host.is_awaited());
+        self.offline_in_backup
+            .retain(|name| is_offline(name) && !self.examined.contains(name));
+        for (name, host) in &mut hosts {
+            if self.offline_in_backup.contains(name) {
+                host.service = Service::OfflineInBackup;
+            }
+        }
+        hosts
     }
 
     pub(crate) fn is_settled(&self) -> bool {

@@ -8,8 +8,8 @@ use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
 use crate::difference::{Difference, DifferenceKind, Objection};
-use crate::front_end::Host;
 use crate::guest::Whereabouts;
+use crate::host::Host;
 use crate::record::Record;
 use crate::step::{self, Step};
 use crate::storage::volumes;
@@ -246,7 +246,7 @@ impl Entry {
 
 fn new_hosts(mut hosts: BTreeMap<String, Host>, record: &Record) -> Vec<String> {
     let was_asked = |name: &String| record.examined.contains(name) || record.silent.contains_key(name);
-    hosts.retain(|name, host| record.since > 0 && !host.is_offline && !was_asked(name));
+    hosts.retain(|name, host| record.since > 0 && host.is_awaited() && !was_asked(name));
     hosts.into_keys().collect()
 }
 
@@ -362,22 +362,25 @@ fn a_disk_has_one_name_whatever_reports_it() {
 
 #[test]
 fn a_list_names_the_hosts_that_its_examination_has_not_asked() {
+    use crate::host::Service::{Online, SwitchedOff};
     let report = |since| {
         let record = Record {
             since,
             examined: ["old".to_owned()].into(),
             ..Record::default()
         };
-        let host = |(name, is_offline): (&str, bool)| {
-            (
-                name.to_owned(),
-                Host {
-                    is_offline,
-                    ..Host::default()
-                },
-            )
+        let host = |name: &str, service| {
+            let host = Host {
+                service,
+                ..Host::default()
+            };
+            (name.to_owned(), host)
         };
-        let hosts = [("old", false), ("new", false), ("offline", true)].map(host);
+        let hosts = [
+            host("old", Online),
+            host("new", Online),
+            host("offline", SwitchedOff),
+        ];
         Report {
             new_hosts: new_hosts(hosts.into(), &record),
             ..Report::of(record)

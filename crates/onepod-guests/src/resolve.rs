@@ -10,6 +10,7 @@ use onepod_os::error::{BoxError, fail};
 
 use crate::examine::{self, conclude};
 use crate::guest::Whereabouts;
+use crate::host::Host;
 use crate::record::Record;
 use crate::step::Step;
 use crate::{FrontEnd, history};
@@ -70,7 +71,7 @@ async fn examine_gone(
     let hosts = front_end.hosts().await?;
     let has_failed = |place: &Whereabouts| {
         let is_asked = match place.host() {
-            Some(name) => hosts.get(name).is_some_and(|host| !host.is_offline),
+            Some(name) => hosts.get(name).is_some_and(Host::is_awaited),
             None => *place == Whereabouts::FrontEnd,
         };
         is_asked && !answered.contains_key(place)
@@ -79,7 +80,7 @@ async fn examine_gone(
     for difference in &record.differences {
         let step = Step::of(difference, record);
         let is_seen = !has_failed(&Whereabouts::FrontEnd) && !has_failed(&difference.expected);
-        if is_seen && matches!(step, Step::Remove | Step::RemoveIfGone) {
+        if is_seen && matches!(step, Step::Remove | Step::RemoveIfGone | Step::RemoveUnlessOn(_)) {
             gone.insert(difference.guest.id, step);
         }
     }

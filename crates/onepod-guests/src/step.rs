@@ -18,6 +18,8 @@ pub(crate) enum Step {
     Remove,
     /// Only the administrator can tell whether its disks still exist.
     RemoveIfGone,
+    /// The same for so many hosts, which were offline in the backup and have not answered.
+    RemoveUnlessOn(usize),
     Adopt,
     /// The database gives an address or an image of the guest to these virtual machines, which differ too.
     AdoptAfter(BTreeSet<i32>),
@@ -84,8 +86,10 @@ impl Step {
             let is_doubtful = difference.objections.iter().any(Objection::is_unlisted);
             return if is_doubtful {
                 Self::RemoveIfGone
-            } else {
+            } else if record.offline_in_backup.is_empty() {
                 Self::Remove
+            } else {
+                Self::RemoveUnlessOn(record.offline_in_backup.len())
             };
         }
         if difference.kind == DifferenceKind::Unknown && record.is_on_shared_host(&difference.guest) {
@@ -133,6 +137,10 @@ impl Step {
             Self::Remove => format!("Run `onepod recover remove {id}`"),
             Self::RemoveIfGone => format!(
                 "Look for its disks on their storage. If they are gone, run `onepod recover remove {id}`"
+            ),
+            Self::RemoveUnlessOn(hosts) => format!(
+                "It may have moved to an offline host. Switch on the {} noted below, or else run `onepod recover remove {id}`",
+                format::count(*hosts, "host", "hosts")
             ),
             Self::Adopt => format!("Run {adopt}"),
             Self::AdoptAfter(others) => format!(

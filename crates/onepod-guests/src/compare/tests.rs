@@ -224,6 +224,14 @@ fn a_guest_whose_storage_cannot_be_listed_is_not_removed_unseen() {
 }
 
 #[test]
+fn a_guest_is_not_removed_unasked_while_a_host_that_was_offline_may_have_it() {
+    let mut record = compare(active(3, ""), Vec::new(), "");
+    assert!(Step::of(&record.differences[0], &record).is_safe());
+    record.offline_in_backup.insert("d".to_owned());
+    assert!(!Step::of(&record.differences[0], &record).is_safe());
+}
+
+#[test]
 fn the_folder_of_a_removed_guest_is_no_leftover() {
     for (removed, expected) in [(vec![], None), (vec![0], Some(DifferenceKind::Unknown))] {
         let mut record = Record {

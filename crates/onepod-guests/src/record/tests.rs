@@ -63,3 +63,32 @@ fn a_record_beyond_its_column_is_compressed() {
     assert!(body.len() < COLUMN_BYTES);
     assert!(Record::decode(&body).unwrap() == record);
 }
+
+#[test]
+fn a_host_counts_as_offline_in_the_backup_until_it_answers_or_is_enabled() {
+    let mut record = Record {
+        offline_in_backup: ["silent", "answered", "enabled", "deleted"]
+            .map(String::from)
+            .into(),
+        examined: ["answered".to_owned()].into(),
+        ..Record::default()
+    };
+    let hosts = ["silent", "answered", "enabled", "later"].map(|name| {
+        let service = if name == "enabled" {
+            Service::Online
+        } else {
+            Service::SwitchedOff
+        };
+        (
+            name.to_owned(),
+            Host {
+                service,
+                ..Host::default()
+            },
+        )
+    });
+    let hosts = record.qualify(hosts.into());
+    assert_eq!(record.offline_in_backup, ["silent".to_owned()].into());
+    let services = ["silent", "later"].map(|name| hosts[name].service);
+    assert_eq!(services, [Service::OfflineInBackup, Service::SwitchedOff]);
+}

@@ -125,7 +125,7 @@ async fn pools(front_end: FrontEnd<'_>) -> Result<BTreeMap<Pool, BTreeSet<String
             let clusters: Vec<i32> = datastore.numbers("CLUSTERS/ID");
             let members = hosts
                 .iter()
-                .filter(|(_, host)| !host.is_offline && clusters.contains(&host.cluster));
+                .filter(|(_, host)| host.is_awaited() && clusters.contains(&host.cluster));
             bridges.extend(members.map(|(name, _)| name.clone()));
         }
         Some((Pool::read(template), bridges))

@@ -92,6 +92,17 @@ pub(crate) fn own_disk(volume: &str, vm: i32) -> Option<u32> {
     split(volume).and_then(|(_, owner, disk)| (owner == vm).then_some(disk))
 }
 
+/// The id of the virtual machine after which the driver has named this volume.
+pub(crate) fn vm_id(volume: &str) -> Option<i32> {
+    let (source, vm, _) = split(volume)?;
+    (source.ends_with("/one-sys") || image_id(volume).is_some()).then_some(vm)
+}
+
+/// The id of the image that this volume is, or was cloned from.
+pub(crate) fn image_id(volume: &str) -> Option<i32> {
+    image(volume).rsplit_once("/one-")?.1.parse().ok()
+}
+
 /// The volume that this one is, or was cloned from.
 pub(crate) fn image(volume: &str) -> &str {
     split(volume).map_or(volume, |(source, ..)| source)

@@ -50,7 +50,7 @@ impl Part {
         match self {
             Self::Faults => Tests::Faults(FAULTS),
             Self::Hosts => {
-                Tests::Faults("test(/^(tenants|hosts::following|hosts::ownership|hosts::reports)::/)")
+                Tests::Faults("test(/^(tenants|hosts::(firmware|following|ownership|reports|strangers))::/)")
             }
             Self::Sites => Tests::Faults("test(/^hosts::(dead|sites)::/)"),
             Self::Federation => Tests::Faults("test(/^federation::/) - test(/::series::/)"),

@@ -6,11 +6,13 @@ use support::wait::until_every;
 use crate::prelude::*;
 
 mod dead;
+mod firmware;
 mod following;
 mod misbehaving;
 mod ownership;
 mod reports;
 mod sites;
+mod strangers;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_secs(30);
