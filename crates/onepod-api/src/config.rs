@@ -9,9 +9,9 @@ use onepod_database::local_files::{DEFAULT_LOCATION, LOCATION_KEY};
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use onepod_os::paths::Paths;
-use onepod_settings::Settings;
 use onepod_settings::api::{self, Port};
 use onepod_settings::vendor::keys::{self, Key};
+use onepod_settings::{Database, Settings};
 
 use crate::rules::Release;
 
@@ -40,6 +40,8 @@ pub struct Config {
     pub(crate) secrets_of_datastores: Vec<String>,
     /// The folder with a folder for each datastore.
     pub(crate) datastores: PathBuf,
+    /// `None` with a database server.
+    pub(crate) sqlite_directory: Option<PathBuf>,
     pub(crate) paths: Paths,
 }
 
@@ -75,6 +77,7 @@ impl Config {
             inherited_by_nics: list(keys::VNET_INHERITED),
             secrets_of_datastores: list(keys::DATASTORE_ENCRYPTED),
             datastores: (*oned.get(LOCATION_KEY).unwrap_or(DEFAULT_LOCATION.into())).into(),
+            sqlite_directory: matches!(settings.database(), Database::Sqlite).then(|| paths.data()),
             paths: paths.clone(),
         })
     }

@@ -4,7 +4,6 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use one_xmlrpc::Call;
-use onepod_database::proxy::Traffic;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
 use crate::audit;
@@ -13,7 +12,7 @@ use crate::call::{Failure, Outcome, Parameters as _, Reply, code};
 use crate::caller::{Caller, Remembered, login_name};
 use crate::config::Config;
 use crate::oned::Oned;
-use crate::rules;
+use crate::{Observers, rules};
 
 /// oned has no limit for gRPC. This one bounds the memory of answers on their way.
 const MAX_GRPC_CALLS: usize = 128;
@@ -27,7 +26,7 @@ pub(crate) struct Filter {
     pub(crate) grpc_turns: Turns,
     /// Held from the check of a network's leases until the call that depends on them has ended.
     pub(crate) leases: Mutex<()>,
-    pub(crate) traffic: Option<Traffic>,
+    pub(crate) observers: Observers,
     callers: Remembered,
 }
 
@@ -49,7 +48,7 @@ pub(crate) trait Forward {
 }
 
 impl Filter {
-    pub(crate) fn new(config: Config, traffic: Option<Traffic>) -> Self {
+    pub(crate) fn new(config: Config, observers: Observers) -> Self {
         Self {
             oned: Oned::new(&config),
             budget: Budget::new(config.max_request_size),
@@ -57,7 +56,7 @@ impl Filter {
             grpc_turns: Turns::new(MAX_GRPC_CALLS),
             leases: Mutex::default(),
             callers: Remembered::default(),
-            traffic,
+            observers,
             config,
         }
     }

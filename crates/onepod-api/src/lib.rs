@@ -27,7 +27,7 @@ use std::{io, thread};
 
 use onepod_database::proxy::Traffic;
 use tokio::runtime::Builder;
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio::time::timeout;
 
 mod audit;
@@ -60,16 +60,24 @@ pub struct Server {
     stopped: oneshot::Receiver<()>,
 }
 
+/// The parts of the pod that learn of calls.
+#[derive(Debug, Default)]
+pub struct Observers {
+    /// The database's proxy learns which statements are oneadmin's.
+    pub traffic: Option<Traffic>,
+    /// After a call that may have brought a host or a datastore to the cloud.
+    pub places_changed: Arc<Notify>,
+}
+
 impl Server {
-    /// Serves on a thread of its own, so that neither a long answer nor a stalled volume makes the other wait. The database's proxy
-    /// learns through `traffic` which statements are oneadmin's.
-    pub fn start(config: Config, traffic: Option<Traffic>) -> io::Result<Self> {
+    /// Serves on a thread of its own, so that neither a long answer nor a stalled volume makes the other wait.
+    pub fn start(config: Config, observers: Observers) -> io::Result<Self> {
         rules::Import::prepare(&config.paths.administrators_imports()).map_err(io::Error::other)?;
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let (stop, is_stopping) = oneshot::channel();
         let (has_stopped, stopped) = oneshot::channel();
         let serve = async move {
-            let filter = Arc::new(Filter::new(config, traffic));
+            let filter = Arc::new(Filter::new(config, observers));
             tokio::select! {
                 _ = is_stopping => {}
                 _ = async { tokio::join!(xmlrpc::serve(&filter), grpc::serve(&filter)) } => {}

@@ -15,6 +15,7 @@ mod datastores;
 mod images;
 mod machines;
 mod networks;
+mod sqlite;
 mod text;
 mod transfers;
 
@@ -24,6 +25,7 @@ pub(crate) use images::Import;
 #[rustfmt::skip]
 const RULES: &[(&[&str], Release, Rule)] = &[
     (&["*"],                                                   UNFIXED,          Rule::TextStaysText),
+    (&["*"],                                                   UNFIXED,          Rule::RoomForSqlite),
     (&["one.system.config"],                                   Release(7, 6, 0), Rule::HideSecretSettings),
     (&["one.datastore.info", "one.datastorepool.info"],        UNFIXED,          Rule::HideDatastorePasswords),
     (&["one.datastore.update"],                                UNFIXED,          Rule::KeepDatastorePasswords),
@@ -40,6 +42,9 @@ const RULES: &[(&[&str], Release, Rule)] = &[
     (&["one.vn.hold", "one.vn.update_ar"],                     UNFIXED,          Rule::HeldLeases),
     (&["one.image.allocate"],                                  UNFIXED,          Rule::AnnounceImport),
     (&["one.system.sql", "one.system.sqlquery"],               UNFIXED,          Rule::AnnounceStatement),
+    (&["one.host.allocate", "one.host.delete"],                UNFIXED,          Rule::AnnouncePlace),
+    (&["one.host.status", "one.host.update"],                  UNFIXED,          Rule::AnnouncePlace),
+    (&["one.datastore.allocate", "one.datastore.update"],      UNFIXED,          Rule::AnnouncePlace),
 ];
 
 /// The one rule that concerns the session of every call: [`accounts::check_delegated_group`].
@@ -53,6 +58,7 @@ const HIDDEN: &str = "***";
 #[derive(Debug, Clone, Copy)]
 enum Rule {
     TextStaysText,
+    RoomForSqlite,
     HideSecretSettings,
     HideDatastorePasswords,
     KeepDatastorePasswords,
@@ -70,6 +76,8 @@ enum Rule {
     AnnounceImport,
     /// No flaw: the database's proxy ends oned when a write of its own fails, and must not do so for a mistake in oneadmin's SQL.
     AnnounceStatement,
+    /// oned does not ask whether a host or a datastore has another cloud's guests.
+    AnnouncePlace,
 }
 
 /// A release of OpenNebula.
@@ -91,6 +99,7 @@ pub(crate) struct Decision<'a> {
     /// The client gets this text, which a rule has fetched from oned and edited. The call is not passed on again.
     pub(crate) answer: Option<String>,
     creates_user: bool,
+    changes_place: bool,
     leases: Option<MutexGuard<'a, ()>>,
     statement: Option<Announcement>,
     import: Option<Import>,
@@ -100,6 +109,9 @@ impl Decision<'_> {
     /// Runs before the client gets oned's answer.
     pub(crate) async fn conclude(self, filter: &Filter, outcome: Outcome) {
         drop((self.leases, self.statement, self.import));
+        if self.changes_place && matches!(outcome, Outcome::Done(_)) {
+            filter.observers.places_changed.notify_one();
+        }
         if let (true, Outcome::Done(Some(user))) = (self.creates_user, outcome) {
             accounts::replace_token_password(&filter.oned, user).await;
         }
@@ -140,6 +152,7 @@ async fn apply_one<'a>(
     let oned = &filter.oned;
     match rule {
         Rule::TextStaysText => text::check(oned, call).await?,
+        Rule::RoomForSqlite => sqlite::expect_room(filter, call).await?,
         Rule::HideSecretSettings => decision.answer = Some(configuration::read(filter, call).await?),
         Rule::HideDatastorePasswords => decision.answer = Some(datastores::read(filter, call).await?),
         Rule::KeepDatastorePasswords => datastores::check_update(filter, call)?,
@@ -160,8 +173,9 @@ async fn apply_one<'a>(
             }
         }
         Rule::AnnounceImport => decision.import = Import::announce(filter, call).await?,
+        Rule::AnnouncePlace => decision.changes_place = true,
         Rule::AnnounceStatement => {
-            if let Some(traffic) = &filter.traffic
+            if let Some(traffic) = &filter.observers.traffic
                 && filter.caller(call.session()).await?.is_oneadmin()
             {
                 decision.statement = Some(traffic.announce(call.text(1)));

@@ -20,10 +20,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use crate::Server;
 use crate::call::{Parameters as _, code};
 use crate::config::{Config, Route};
 use crate::rules::Release;
+use crate::{Observers, Server};
 
 mod grpc;
 mod rules;
@@ -147,6 +147,7 @@ impl Bed {
             inherited_by_nics: vec!["DNS".to_owned()],
             secrets_of_datastores: vec!["RESTIC_PASSWORD".to_owned()],
             datastores: folder.path().to_owned(),
+            sqlite_directory: None,
             paths: Paths::new(folder.path()),
         };
         let login = config.paths.one_auth();
@@ -158,7 +159,7 @@ impl Bed {
             public,
             oned: tokio::spawn(serve(listener, Arc::clone(&calls))),
             calls,
-            _server: Server::start(config, None).unwrap(),
+            _server: Server::start(config, Observers::default()).unwrap(),
             _folder: folder,
         };
         wait_for_port(public, true).await;

@@ -111,3 +111,21 @@ pub(crate) fn fill(volume: &Path) -> Result<()> {
     }
     Ok(())
 }
+
+/// oned would report success for changes that it could not store.
+#[fault]
+fn sqlite_takes_no_change_on_a_full_volume(bed: &mut TestBed) -> Result<()> {
+    bed.pod.use_sqlite();
+    let volume = mount_small(bed)?;
+    let _front_end = bed.start_services()?;
+    let update = || bed.call("one.user.update", &[Int(0), Text("MARK = new"), Int(1)]);
+    fill(&volume)?;
+    let refusal = update().err().context("the change was acknowledged")?;
+    expect(
+        &format!("{refusal:#}"),
+        &["volume is full, so nothing was changed"],
+    )?;
+    fs::remove_file(volume.join(FILLER))?;
+    update()?;
+    expect(&bed.call("one.user.info", &[Int(0)])?, &["<MARK>"])
+}
