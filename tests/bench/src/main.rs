@@ -48,6 +48,9 @@ enum Verb {
     /// One side of the starts of guests, in namespaces of its own
     #[command(hide = true)]
     Boot(front_end::Args),
+    /// One side of an undeployment, in namespaces of its own
+    #[command(hide = true)]
+    Undeploy(front_end::Args),
     /// One side of the death of a host, in namespaces of its own
     #[command(hide = true)]
     DeadHost(front_end::Args),
@@ -115,6 +118,7 @@ fn main() -> ExitCode {
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Boot(args) => measure::boot::serve(&args),
+        Verb::Undeploy(args) => measure::undeploy::serve(&args),
         Verb::DeadHost(args) => measure::dead_host::run(&args),
         Verb::HostsAtRest(args) => measure::hosts_at_rest::run(&args),
         Verb::Import(args) => measure::import::serve(&args),

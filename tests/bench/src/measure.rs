@@ -33,12 +33,13 @@ pub(crate) mod shared_storage;
 pub(crate) mod start;
 pub(crate) mod status;
 pub(crate) mod sunstone;
+pub(crate) mod undeploy;
 pub(crate) mod upgrade;
 
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 22] = [
+const MEASUREMENTS: [Measurement; 23] = [
     ("calls", calls::measure),
     ("filter", filter::measure),
     ("sunstone", sunstone::measure),
@@ -46,6 +47,7 @@ const MEASUREMENTS: [Measurement; 22] = [
     ("long-lists", long_lists::measure),
     ("import", import::measure),
     ("boot", boot::measure),
+    ("undeploy", undeploy::measure),
     ("dead-host", dead_host::measure),
     ("hosts-at-rest", hosts_at_rest::measure),
     ("scheduler", scheduler::measure),

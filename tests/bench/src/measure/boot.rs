@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use support::container::Container;
 use support::hypervisors::{GUEST, Hosts};
 use support::opennebula::Value::{Bool, Int, Text};
 use support::opennebula::{call, new_user, text};
@@ -20,6 +21,7 @@ const TASKS: [&str; 4] = ["1", "1", "1", "20"];
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const TIMEOUT: Duration = Duration::from_mins(10);
 const TENANT: &str = "tenant:tenant";
+const NETWORK: u8 = 30;
 const AGENT: &str = "/tmp/agent";
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
@@ -54,19 +56,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
 pub(crate) fn serve(args: &Args) -> Result<()> {
     let turns = Turns::connect(args)?;
     let FrontEnd { mut bed } = FrontEnd::new(args)?;
-    let is_plain = args.setup == Setup::Plain;
-    let (_hosts, mut container) = Hosts::with_front_end(&mut bed, 30 + u8::from(is_plain))?;
-    if is_plain {
-        container.stop()?;
-        bed.image.remove_preloads()?;
-        bed.pod.set("SSH_AUTH_SOCK", AGENT);
-        container = bed.start_plain_oned()?;
-        container.run(&[
-            "sh",
-            "-ec",
-            &format!("ssh-agent -a {AGENT}; ssh-add; /usr/sbin/sshd -f /run/onepod/sshd_config"),
-        ])?;
-    }
+    let (_hosts, _container) = start_side(&mut bed, args.setup, NETWORK)?;
     bed.call("one.user.allocate", &new_user("tenant", "tenant"))?;
     turns.serve(|task| {
         let start = Instant::now();
@@ -82,6 +72,24 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     })
 }
 
+/// Starts a front-end with one host. Plain oned gets the network after `network`.
+pub(super) fn start_side(bed: &mut TestBed, setup: Setup, network: u8) -> Result<(Hosts, Container)> {
+    let is_plain = setup == Setup::Plain;
+    let (hosts, mut container) = Hosts::with_front_end(bed, network + u8::from(is_plain))?;
+    if is_plain {
+        container.stop()?;
+        bed.image.remove_preloads()?;
+        bed.pod.set("SSH_AUTH_SOCK", AGENT);
+        container = bed.start_plain_oned()?;
+        container.run(&[
+            "sh",
+            "-ec",
+            &format!("ssh-agent -a {AGENT}; ssh-add; /usr/sbin/sshd -f /run/onepod/sshd_config"),
+        ])?;
+    }
+    Ok((hosts, container))
+}
+
 fn deploy(bed: &TestBed) -> Result<i64> {
     let template = format!("{GUEST} DISK = [IMAGE_ID = 0] CONTEXT = [NETWORK = YES]");
     let id = call(TENANT, "one.vm.allocate", &[Text(&template), Bool(true)])?.parse()?;
@@ -89,7 +97,7 @@ fn deploy(bed: &TestBed) -> Result<i64> {
     Ok(id)
 }
 
-fn wait_for_all(bed: &TestBed, ids: &[i64], state: &str) -> Result<()> {
+pub(super) fn wait_for_all(bed: &TestBed, ids: &[i64], state: &str) -> Result<()> {
     ids.iter().try_for_each(|id| {
         until_every(POLL_INTERVAL, state, TIMEOUT, || {
             let vm = bed.call("one.vm.info", &[Int(*id)])?;
