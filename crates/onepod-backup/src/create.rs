@@ -1,17 +1,12 @@
 //! Makes a backup, removes expired backups, and checks the repository for damage.
 
-use std::path::PathBuf;
-
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
-use onepod_database::objects;
-use onepod_database::schema::Schema;
-use onepod_os::files::{self, versioned};
+use onepod_os::error::explained;
 use onepod_os::format::bytes;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::auth;
-use onepod_settings::backup::OPTIONAL_DIRECTORIES;
 use onepod_settings::{Backup, Database, Settings};
 use onepod_status::view::RepositoryState;
 use onepod_status::{BackupView, StatusBoard};
@@ -19,17 +14,19 @@ use tokio::sync::Mutex;
 
 use crate::installation::Installation;
 use crate::installation::store;
-use crate::manifest::{self, Manifest};
-use crate::repository::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
+use crate::repository::list::{DUMP_TAG, Entry, SHORT_ID_LENGTH};
 use crate::repository::restic::{Restic, Snapshot};
+use crate::repository::room::{self, Floor};
 use crate::repository::writer::Writer;
 use crate::repository::{drill_results, used_ids};
-use crate::restore::volume;
-use crate::{BackupError, cloud_id, configured, dump, guest_folders};
+use crate::{BackupError, cloud_id, configured, disks};
 
+mod content;
 pub mod last_backup;
 pub(crate) mod retention;
 pub mod status;
+
+use content::Saving;
 
 /// Whether the schedule or a person has asked for a backup. Manual backups are protected from removal longer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,6 +41,9 @@ const CHECKED_PART: &str = "5%";
 
 /// At 1,000 virtual machines these tables have over a million rows, many times the size of the rest.
 const MONITORING_HISTORY: &[&str] = &["vm_monitoring", "host_monitoring"];
+
+const SHARED_DISK_IS_FULL: &str =
+    "the repository shares its disk with the cloud's volume, and the cloud needs the space that is left";
 
 /// The check needs the repository for itself, and a frequent backup is due in the same minute.
 static REPOSITORY: Mutex<()> = Mutex::const_new(());
@@ -105,64 +105,17 @@ impl Backups {
         self.open(&restic, &settings).await?;
         let (installation, cloud) = self.identity(&settings).await?;
 
-        running.step("saving the database");
-        let before = objects::count(&settings, &self.paths).await?;
-        let dump_tags = format!("{DUMP_TAG},cloud={cloud},installation={}", installation.id);
-        let dump = dump::save(
-            &restic,
-            &settings,
-            &self.paths,
-            &self.tools,
-            &dump_tags,
-            if is_frequent { MONITORING_HISTORY } else { &[] },
-            &running.progress(),
-        )
-        .await?;
-        let after = objects::count(&settings, &self.paths).await?;
-        tracing::info!(
-            "backup: saved a dump of {}, {} of it new",
-            bytes(dump.total_bytes_processed),
-            bytes(dump.data_added)
-        );
-
-        let release = files::read_text(&self.paths.release())?.unwrap_or_default();
-        let manifest = Manifest {
-            release: release.trim().to_owned(),
-            // oned runs only on the schema of the installed OpenNebula, so the database has that schema.
-            schema: Schema::installed(&self.paths)?.local.to_string(),
-            backend: settings.database().backend().to_owned(),
-            cloud,
-            dump: dump.snapshot_id,
+        let saving = Saving {
+            restic: &restic,
+            cloud: &cloud,
+            installation: &installation,
             started,
-            objects: manifest::ranges(&before, &after),
+            is_manual,
+            left_out_tables: if is_frequent { MONITORING_HISTORY } else { &[] },
         };
-        running.step("saving the files");
-        self.write_notes(&settings, &manifest)?;
-        let _folders = guest_folders::Collected::new(&settings, &self.paths).await?;
-        let mut tags = vec![format!(
-            "{TAG},cloud={},dump={},release={}",
-            manifest.cloud, manifest.dump, manifest.release
-        )];
-        tags.extend(crate::installation::tags_of(&installation));
-        if is_manual {
-            tags.push(MANUAL_TAG.to_owned());
-        }
-        if !installation.is_clone {
-            tags.push(used_ids::tag(&settings, &self.paths).await?);
-        }
-        let tags = tags.join(",");
-        let excluded = self.excluded(backup);
-        let data = self.paths.data();
-        let progress = running.progress();
-        let save = || restic.save_directory(&data, &excluded, &tags, &progress);
-        let files = match save().await {
-            Ok(files) => files,
-            // restic fails if a file disappears while restic reads the volume, so try a second time.
-            Err(error) => {
-                tracing::warn!("backup: trying the files once more: {error}");
-                save().await?
-            }
-        };
+        let save = Box::pin(self.save(saving, &settings, &running));
+        let saved = room::above(Floor::CloudsReserve, backup, &self.paths, save).await;
+        let (dump, files) = saved.ok_or_else(|| BackupError::new(SHARED_DISK_IS_FULL))??;
         let seconds = Timestamp::now().duration_since(started).as_secs().unsigned_abs();
         let added = dump.data_added + files.data_added;
         tracing::info!(
@@ -172,7 +125,7 @@ impl Backups {
         );
         status::update(backup, &self.paths, &self.board, |view| {
             view.last_success = Some(started);
-            view.snapshot = Some(files.snapshot_id);
+            view.snapshot = Some(files.snapshot_id.clone());
             view.seconds = seconds;
             view.added_bytes = added;
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
@@ -183,14 +136,45 @@ impl Backups {
         if is_frequent && !is_first_of_hour {
             return Ok(());
         }
+        let disks = disks::Saving {
+            restic: &restic,
+            cloud: &cloud,
+            installation: &installation,
+            backup: files.snapshot_id.get(..SHORT_ID_LENGTH).unwrap_or_default(),
+            progress: &running.progress(),
+        };
+        let disks = Box::pin(self.save_disks(&disks, &settings, &running)).await;
         running.step("removing old backups");
         // The new backup is already complete, so a failure to remove old backups is only a warning.
-        let removal = self.apply_retention(&restic, backup, &manifest.cloud, &installation);
+        let removal = self.apply_retention(&restic, backup, &cloud, &installation);
         if let Err(error) = removal.await {
             tracing::warn!("backup: cannot remove old backups, the next one tries again: {error}");
         }
         status::include_retention(backup, &self.paths, &self.board)?;
         status::share(&settings, &self.paths, &self.board).await;
+        disks.map_err(|error| {
+            explained(
+                format!("the database is backed up, but not the images and disks: {error}"),
+                error,
+            )
+            .into()
+        })
+    }
+
+    async fn save_disks(
+        &self,
+        saving: &disks::Saving<'_>,
+        settings: &Settings,
+        running: &Running<'_>,
+    ) -> Result<(), BackupError> {
+        let backup = configured(settings)?;
+        if disks::are_saved(backup) {
+            running.step("saving the images and disks");
+            let time = saving.run(settings, &self.paths).await?;
+            status::update(backup, &self.paths, &self.board, |view| {
+                view.disks_saved = Some(time);
+            })?;
+        }
         Ok(())
     }
 
@@ -241,7 +225,7 @@ impl Backups {
         restic.wait_for_locks(&show).await
     }
 
-    /// Removes expired backups, and the database dumps that no remaining backup needs. Also copies the result
+    /// Removes expired backups, and the dumps and disks that no remaining backup needs. Also copies the result
     /// of the last restore test (a drill) from the repository to the status.
     async fn apply_retention(
         &self,
@@ -258,16 +242,11 @@ impl Backups {
         let backups: Vec<Entry> = snapshots.iter().filter_map(Snapshot::entry).collect();
         let now = Timestamp::now().to_zoned_datetime(TimeZone::system());
         let expired = retention::expired(&backups, installation, &backup.keep, &now);
-        let kept = backups.iter().filter(|entry| !expired.contains(entry));
-        let needed: Vec<&str> = kept.map(|entry| entry.dump.as_str()).collect();
+        let kept: Vec<&Entry> = backups.iter().filter(|entry| !expired.contains(entry)).collect();
+        let needed: Vec<&str> = kept.iter().map(|entry| entry.dump.as_str()).collect();
         let is_unused = |dump: &&Snapshot| {
-            let written = Entry {
-                installation: dump.installation().to_owned(),
-                time: dump.time,
-                ..Entry::default()
-            };
             (dump.has_tag(DUMP_TAG) || dump.has_tag(used_ids::SKIP_TAG))
-                && installation.owns(&written)
+                && installation.owns(&dump.writer())
                 && !needed.iter().any(|needed| dump.id.starts_with(needed))
         };
         // Remove backups before their dumps: an interruption must not leave a backup that lacks its dump.
@@ -276,62 +255,9 @@ impl Backups {
         for entry in &expired {
             tracing::info!("backup: removed {}", entry.describe());
         }
-        let dumps: Vec<String> = snapshots
-            .iter()
-            .filter(is_unused)
-            .map(|dump| dump.id.clone())
-            .collect();
-        restic.forget(&dumps).await
-    }
-
-    /// Writes the backup's description (`manifest`) and the user's changes to OpenNebula's configuration (the
-    /// file `ONEPOD_CONFIG`) to the volume, so that the backup of the volume includes both.
-    fn write_notes(&self, settings: &Settings, manifest: &Manifest) -> Result<(), BackupError> {
-        files::private_directory(&self.paths.backup_notes())?;
-        versioned::save(&self.paths.data().join(manifest::PATH), manifest, 0o600)?;
-        if let Some(overrides) = settings.config().map(files::read).transpose()?.flatten() {
-            files::write(
-                &self.paths.backup_notes().join("overrides.yaml"),
-                &overrides,
-                0o600,
-            )?;
-        }
-        Ok(())
-    }
-
-    /// The paths that the backup of the volume leaves out: the database, which is saved separately, old dumps
-    /// of the database, and state that is only valid on this volume.
-    fn excluded(&self, backup: &Backup) -> Vec<PathBuf> {
-        let paths = &self.paths;
-        let mut excluded = vec![
-            paths.backups(),
-            paths.own_data().join("cache"),
-            paths.restore_record(),
-            paths.installation(),
-            paths.highest_ids(),
-            paths.replaced_vms(),
-            paths.timers(),
-            // This name is not a path, so restic excludes directories of that name at any depth.
-            volume::STAGING.into(),
-            paths.backup_report(),
-            paths.backup_known_hosts(),
-            paths.migration_marker(),
-            paths.volume_lock(),
-            paths.restored_files(),
-            paths.own_data().join(".onepod-*"),
-            paths.data().join("one.db*"),
-            paths.data().join("lost+found"),
-        ];
-        // Leave out the old files that earlier restores have moved to `stale-*`. Otherwise backups would
-        // double in size with each restore, and a restored copy of the cloud would get the original's ssh
-        // keys.
-        let roots = OPTIONAL_DIRECTORIES.iter().chain([&""]);
-        excluded.extend(roots.map(|root| paths.data().join(root).join("stale-*")));
-        let left_out = OPTIONAL_DIRECTORIES
-            .iter()
-            .filter(|name| !backup.include.contains(**name));
-        excluded.extend(left_out.map(|name| paths.data().join(name)));
-        excluded
+        let mut unused = disks::expired(&snapshots, &kept, installation);
+        unused.extend(snapshots.iter().filter(is_unused).map(|dump| dump.id.clone()));
+        restic.forget(&unused).await
     }
 }
 

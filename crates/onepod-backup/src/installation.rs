@@ -168,8 +168,8 @@ impl Installation {
         self.setback.get_or_insert_default();
     }
 
-    pub fn begin_run(&mut self) {
-        self.runs.push(format::hexadecimal(&rand::random::<[u8; 8]>()));
+    pub fn add_run(&mut self, id: &str) {
+        self.runs.push(id.to_owned());
         self.runs.drain(..self.runs.len().saturating_sub(MAX_RUNS));
     }
 

@@ -24,6 +24,7 @@ use sha2::{Digest as _, Sha256};
 
 mod compat;
 pub mod create;
+mod disks;
 mod dump;
 mod error;
 mod guest_folders;

@@ -245,11 +245,14 @@ impl World {
                     RequestState::Done,
                 )
             }
-            Decision::Bootstrap(note) => {
+            decision @ (Decision::Bootstrap | Decision::StartEmpty(_)) => {
                 let was_cloud = known.is_some() || !self.backups.is_empty();
-                assert!(!was_cloud || note.is_some(), "an empty cloud hides a loss");
                 assert!(
-                    !was_cloud || values.start_empty.is_some() || (is_down && known.is_none()),
+                    !was_cloud || decision != Decision::Bootstrap,
+                    "an empty cloud hides a loss"
+                );
+                assert!(
+                    !was_cloud || values.start_empty.is_some(),
                     "nobody wanted an empty cloud"
                 );
                 let is_old = |word| {
@@ -264,7 +267,7 @@ impl World {
                 own.objects = Objects::default();
                 (decision::of_empty_cloud(&facts, id), RequestState::Done)
             }
-            Decision::Wait(reason) | Decision::Fail(reason) => {
+            Decision::Wait(reason) | Decision::AskAgain(reason) | Decision::Fail(reason) => {
                 assert!(own.database.is_none(), "a cloud does not start: {reason}");
                 own.is_running = false;
                 // Forget the Helm values with which the front-end refused to start. They never took effect,
@@ -346,6 +349,7 @@ impl World {
         self.objects.insert(id.clone(), own.objects.clone());
         self.backups.push(
             Snapshot {
+                paths: Vec::new(),
                 summary: Statistics::default(),
                 id,
                 time: self.now,

@@ -4,6 +4,7 @@ pub mod directory;
 pub mod drill_results;
 pub mod list;
 pub(crate) mod restic;
+pub(crate) mod room;
 pub mod select;
 pub mod used_ids;
 pub mod writer;

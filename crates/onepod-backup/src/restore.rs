@@ -17,8 +17,9 @@ use crate::installation::Installation;
 use crate::installation::replacement::Replacement;
 use crate::manifest::{self, Manifest};
 use crate::repository::list::Entry;
+use crate::repository::restic::Snapshot;
 use crate::repository::used_ids;
-use crate::{BackupError, Restic, cloud_id, dump, guest_folders};
+use crate::{BackupError, Restic, cloud_id, disks, dump, guest_folders};
 
 pub mod decision;
 pub mod install_files;
@@ -154,16 +155,19 @@ impl<'a> Candidate<'a> {
             is_clone,
             newer,
         } = self.plan;
-        if self.request.is_volume_only {
-            let mut report = self.files.place(paths)?;
-            report.warnings.extend(guest_folders::put_back(settings, paths));
-            report.warnings.extend(absent_files(settings, paths).await?);
-            return Ok((installation, report));
-        }
         let snapshots = self
             .restic
             .snapshots(&[&format!("cloud={}", self.manifest.cloud)])
             .await?;
+        if self.request.is_volume_only {
+            let mut report = self.files.place(paths)?;
+            report.warnings.extend(guest_folders::put_back(settings, paths));
+            report
+                .problems
+                .extend(self.put_disks_back(&snapshots, settings, paths).await);
+            report.warnings.extend(absent_files(settings, paths).await?);
+            return Ok((installation, report));
+        }
         let mut replacement =
             Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
         let mut report = self.files.place(paths)?;
@@ -188,6 +192,9 @@ impl<'a> Candidate<'a> {
                 differences.join(", ")
             ));
         }
+        report
+            .problems
+            .extend(self.put_disks_back(&snapshots, settings, paths).await);
         report.warnings.extend(absent_files(settings, paths).await?);
         report.warnings.extend(newer.clone());
         if newer.is_some() && !is_clone {
@@ -207,6 +214,24 @@ impl<'a> Candidate<'a> {
         }
         let installation = replacement.finish(Some(backup), *is_clone).await?;
         Ok((Some(installation), report))
+    }
+
+    /// Returns a problem, because a cloud without some files is better than none. A clone starts no guest, a drill has no room for the
+    /// files, and their datastores can be mounts of the original's.
+    async fn put_disks_back(
+        &self,
+        snapshots: &[Snapshot],
+        settings: &Settings,
+        paths: &Paths,
+    ) -> Option<String> {
+        if self.plan.is_clone {
+            return None;
+        }
+        let fetched = disks::put_back(self.restic, &self.plan.backup, snapshots, settings, paths);
+        let error = Box::pin(fetched).await.err()?;
+        Some(format!(
+            "not all images and disks were fetched: {error}. To fetch the rest, restore again with ONEPOD_RESTORE_VOLUME_ONLY=yes"
+        ))
     }
 }
 
@@ -228,8 +253,8 @@ async fn absent_files(settings: &Settings, paths: &Paths) -> Result<Vec<String>,
         let plural = format!("{}s", object.name());
         (!names.is_empty()).then(|| {
             format!(
-                "the files of {} are absent: {}. Copy them to the paths in the log, or delete the {plural}. Backups have them only with \
-                 datastores in ONEPOD_BACKUP_INCLUDE",
+                "the files of {} are absent: {}. Copy them to the paths in the log, or delete the {plural}. Backups have the files of \
+                 other storage than the front-end's own only with datastores in ONEPOD_BACKUP_INCLUDE",
                 format::count(names.len(), object.name(), &plural),
                 format::list(&names)
             )

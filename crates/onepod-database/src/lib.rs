@@ -39,8 +39,8 @@ pub use connection::{mysql, sqlite};
 pub use queries::indexes::maintain_indexes;
 pub use queries::{
     activity, charset, clone, context_grants, counters, dump, encoded_twice, encryption, federation, growth,
-    ids, installation, key_exposure, local_files, migration, objects, placements, raft_log, restored,
-    rollback_guard, rows, showback, zone,
+    ids, installation, json_row, key_exposure, local_files, migration, objects, placements, raft_log,
+    restored, rollback_guard, rows, showback, zone,
 };
 
 /// The database as messages name it.

@@ -15,6 +15,7 @@ pub mod growth;
 pub mod ids;
 pub(crate) mod indexes;
 pub mod installation;
+pub mod json_row;
 pub mod key_exposure;
 pub mod local_files;
 mod membership;

@@ -15,10 +15,10 @@ use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onepod_os::format::{count, mebibytes, span};
 use onepod_os::log::visible::visible;
+use onepod_status::checks::ChecksView;
 use onepod_status::report::StatusReport;
 use onepod_status::storage::StorageView;
 use onepod_status::summary::Summary;
-use onepod_status::view::RepositoryState;
 use onepod_status::view::{Phase, Role, Status};
 use onepod_status::{
     DatabaseLock, RemoteKind, RemotesReport, ServiceState, ServiceView, StageState, StageView,
@@ -80,7 +80,7 @@ pub fn render(status: &Status, now: Timestamp, refresh: Option<u32>) -> String {
 struct Page<'a> {
     status: &'a Status,
     storage: &'a StorageView,
-    backup_repository: RepositoryState,
+    checks: &'a ChecksView,
     summary: Summary,
     now: Timestamp,
 }
@@ -90,7 +90,7 @@ impl<'a> Page<'a> {
         Self {
             status: &report.status,
             storage: &report.storage,
-            backup_repository: report.checks.backup_repository,
+            checks: &report.checks,
             summary: Summary::new(report, now),
             now,
         }
@@ -160,7 +160,7 @@ impl<'a> Page<'a> {
                             (section("timers", "Timers", &self.timers()))
                         }
                         @if let Some(backup) = &status.backup {
-                            (section("backup", "Backup", &remark(&format!("{}: {}.", backup.repository, backup.describe_with(self.backup_repository, self.now)))))
+                            (section("backup", "Backup", &remark(&format!("{}: {}.", backup.repository, backup.describe(self.checks, self.now)))))
                         }
                         @if let Some(report) = &status.remotes { (section("remotes", "Remotes", &remotes(report))) }
                         @if !status.files.is_empty() { (section("files", "Added files", &self.files())) }

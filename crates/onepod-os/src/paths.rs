@@ -4,6 +4,9 @@
 
 use std::path::{Path, PathBuf};
 
+/// The repository of a release that names none. The chart mounts a claim of its own there.
+pub const BACKUP_IN_CLUSTER: &str = "/backup/in-cluster";
+
 /// Directories outside of the volume in which onepod, the chart or Compose put secrets. OpenNebula copies no file from them.
 pub const SECRET_DIRECTORIES: [&str; 7] = [
     "/etc/one",
@@ -203,6 +206,10 @@ paths! {
     declared_report = "run/onepod/cloud.json"
     /// The hosts that an open recovery has not examined, for fencing.
     unexamined_hosts = "run/onepod/unexamined-hosts"
+    /// The places that the scheduler must not choose for a VM, because another cloud's guest has its id there.
+    taken_ids = "run/onepod/taken-ids"
+    /// The transfer driver creates it when it finds such a guest.
+    met_stranger = "run/onepod/met-stranger"
     /// A file for each request of a command to look at hosts again.
     host_requests = "run/onepod/host-requests"
     /// The id of this front-end's present run, by which a host tells it from a copy.

@@ -99,7 +99,7 @@ pub async fn prepare(
         let ownership = start.answer_hosts(database, installation)?;
         start.migrate(database, interrupted).await?;
         start.credentials(database)?;
-        start.ssh(database)?;
+        start.ssh(database, installation, &ownership).await?;
         let was_set_back = Box::pin(start.recover(database, installation, &ownership)).await?;
         if let Some(zone) = zone {
             Box::pin(start.enter_zone(zone, database, installation)).await?;

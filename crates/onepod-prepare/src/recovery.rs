@@ -32,8 +32,8 @@ pub(crate) async fn is_due(
     let mut remembered = Evidence::default();
     remembered.add(HighWater::load(paths).counters());
     if database.is_bootstrapping() {
-        // An empty cloud may get the hosts of the cloud that this volume has had.
-        return Ok(remembered.highest(ids::VMS).is_some());
+        // An empty cloud may get the hosts of the cloud that it replaces.
+        return Ok(remembered.highest(ids::VMS).is_some() || installation.setback().is_some());
     }
     if installation.setback().is_some() {
         return Ok(true);

@@ -8,6 +8,7 @@ use onepod_backup::installation::store::{self, Stored};
 use onepod_backup::installation::{self, Installation};
 use onepod_backup::repository::list::{self, Entry};
 use onepod_backup::repository::select::Requester;
+use onepod_backup::repository::used_ids;
 use onepod_backup::restore::decision::{self, Content, Decision, Facts, Plan};
 use onepod_backup::restore::{Candidate, RestoreReport};
 use onepod_backup::{BackupError, Restic, cloud_id, configured, own_key};
@@ -25,10 +26,10 @@ use super::database::{self, OpenDatabase};
 /// this limit, restic would retry for 15 minutes.
 const REPOSITORY_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// How long a start with an empty database waits for the backup repository, if no restore is requested.
+/// How long a start with an empty database waits for one answer of the backup repository, if no restore is requested.
 const FIRST_START_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How often a front-end reads the database while it waits for data to appear there.
+/// How often a front-end asks the database or the repository while it waits for them.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
@@ -128,13 +129,7 @@ pub(crate) async fn run(
         request,
         start_empty: settings.start_empty(),
     };
-    let mut listing = Ok(Vec::new());
-    if facts.needs_backups() && (request.is_some() || settings.backup().is_some()) {
-        let list = list_backups(&facts, settings, paths, tools);
-        listing = crate::progress::with_progress("restore: still looking for backups", list, || None).await;
-    }
-    let listing = listing.map_err(|error| error.to_string());
-    let mut decision = decision::decide(&facts, listing.as_deref().map_err(String::as_str));
+    let mut decision = decide(&facts, &name, settings, paths, tools, stage).await;
     if let (Decision::Restore(plan), Some(request)) = (&decision, request) {
         let restoring = Restoring {
             facts: &facts,
@@ -160,14 +155,16 @@ pub(crate) async fn run(
             Attempt::Refused(reason) => return Err(reason),
         }
     }
+    let empty_cloud = || decision::of_empty_cloud(&facts, installation::new_id());
     let (mut installation, state, note) = match decision {
         Decision::Keep(state, note) => (known.clone().unwrap_or_default(), state, note),
-        Decision::Bootstrap(note) => (
-            decision::of_empty_cloud(&facts, installation::new_id()),
-            RequestState::Done,
-            note,
-        ),
-        Decision::Wait(reason) => {
+        Decision::Bootstrap => (empty_cloud(), RequestState::Done, None),
+        Decision::StartEmpty(note) => {
+            let mut installation = empty_cloud();
+            used_ids::prepare_empty_start(&mut installation, settings, paths, tools).await;
+            (installation, RequestState::Done, Some(note))
+        }
+        Decision::Wait(reason) | Decision::AskAgain(reason) => {
             return Ok(Outcome::Lost(format!("{name} {reason}{}", database.hint().await)));
         }
         Decision::Fail(reason) => return Err(BackupError::new(reason)),
@@ -195,6 +192,35 @@ pub(crate) async fn run(
         installation,
         restored: None,
     })))
+}
+
+/// Waits for a repository without which nothing can be decided. `name` describes the database.
+async fn decide(
+    facts: &Facts<'_>,
+    name: &str,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+    stage: &Stage,
+) -> Decision {
+    loop {
+        let mut listing = Ok(Vec::new());
+        if facts.needs_backups() && (facts.request.is_some() || settings.backup().is_some()) {
+            let list = list_backups(facts, settings, paths, tools);
+            listing =
+                crate::progress::with_progress("restore: still looking for backups", list, || None).await;
+        }
+        let listing = listing.map_err(|error| error.to_string());
+        match decision::decide(facts, listing.as_deref().map_err(String::as_str)) {
+            // No wait repairs a mount.
+            Decision::AskAgain(reason) => match crate::backup_directory::check(settings).await {
+                Ok(()) => stage.waiting(&format!("{name} {reason}")),
+                Err(error) => return Decision::Fail(format!("no backup can be made: {error}")),
+            },
+            decision => return decision,
+        }
+        time::sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// Fails if the loading of a backup or of an imported dump was interrupted, and `request` does not repeat it.
@@ -227,7 +253,9 @@ async fn list_backups(
     paths: &Paths,
     tools: &Tools,
 ) -> Result<Vec<Entry>, BackupError> {
-    let restic = Restic::new(configured(settings)?, paths, tools)?;
+    // The operator may have corrected the repository's Secret meanwhile.
+    let settings = settings.reload()?;
+    let restic = Restic::new(configured(&settings)?, paths, tools)?;
     let is_first_start = facts.request.is_none() && facts.reader.installation.is_none();
     let list = async {
         // Create the repository first, because listing a missing bucket would hang until the timeout.

@@ -300,7 +300,6 @@ impl<'a> Start<'a> {
         if interrupted.is_none() {
             database.begin_bootstrap(paths, &stage).await?;
         }
-        installation.begin_run();
         database
             .store(installation, paths, &stage)
             .await
@@ -495,10 +494,20 @@ impl<'a> Start<'a> {
         Ok(())
     }
 
-    pub(crate) fn ssh(&self, database: &OpenDatabase) -> Result<(), PrepareError> {
+    /// The last stage before a host can be claimed. The installation remembers only so many runs, so it learns of this one no earlier:
+    /// starts that fail must not push out the run that the hosts know.
+    pub(crate) async fn ssh(
+        &self,
+        database: &OpenDatabase,
+        installation: &mut Installation,
+        ownership: &Ownership,
+    ) -> Result<(), PrepareError> {
         let stage = self.board.stage("ssh");
         let (note, event) = (|text: &str| stage.note(text), |text: &str| stage.note_event(text));
         ssh::prepare_with(&database.settings, self.paths, &note, &event)?;
+        installation.add_run(ownership.run());
+        let stored = database.store(installation, self.paths, &stage).await;
+        stored.map_err(PrepareError::Restore)?;
         stage.done();
         Ok(())
     }

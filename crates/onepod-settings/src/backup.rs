@@ -27,6 +27,8 @@ pub struct Backup {
     pub keep: Vec<(Period, u16)>,
     /// Directories of the volume that are left out by default, such as `datastores`.
     pub include: BTreeSet<String>,
+    /// Whether the images and disks that only the front-end's own volumes have are backed up.
+    pub has_disks: bool,
     /// See [`super::identity`].
     pub identity: Vec<(&'static str, OsString)>,
 }

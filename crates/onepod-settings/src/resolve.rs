@@ -412,6 +412,7 @@ impl Resolver<'_> {
         let schedule = self.value_or_default("ONEPOD_BACKUP_SCHEDULE", backup::schedule);
         let keep = self.value_or_default("ONEPOD_BACKUP_KEEP", backup::keep);
         let include = self.value("ONEPOD_BACKUP_INCLUDE", backup::include);
+        let has_disks = self.value_or_default("ONEPOD_BACKUP_DISKS", values::yes_or_no);
         let is_given = |name: &str| self.raw.mentions(name);
         if !is_given("ONEPOD_BACKUP_REPOSITORY") {
             let others = TABLE.iter().map(|setting| setting.name);
@@ -453,6 +454,7 @@ impl Resolver<'_> {
             schedule: schedule?,
             keep: keep?,
             include: include.unwrap_or_default(),
+            has_disks: has_disks?,
             identity: source.identity(),
         })
     }

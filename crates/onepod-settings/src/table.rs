@@ -372,10 +372,17 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "ONEPOD_BACKUP_DISKS",
+        helm_values: &["backup.disks"],
+        default: "yes",
+        description: "Whether backups have the images, and the disks of stopped and undeployed guests, that exist only on the front-end's own volumes.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "ONEPOD_BACKUP_INCLUDE",
         helm_values: &["backup.include"],
         default: "none",
-        description: "Directories of the volume that are backed up in addition: datastores (images) and vms (logs and files of virtual machines).",
+        description: "Directories of the volume that are backed up in addition: datastores (all of it, also storage that hosts share) and vms (logs and files of virtual machines).",
         form: Form::Plain,
     },
     Setting {

@@ -32,6 +32,7 @@ pub mod rollout;
 pub mod routing;
 mod stage;
 pub mod storage;
+pub mod strangers;
 pub mod summary;
 mod timeline;
 pub mod view;
@@ -90,6 +91,7 @@ struct Shared {
     guests: guests::GuestsView,
     hosts: hosts::HostsView,
     ownership: ownership::OwnershipView,
+    strangers: Vec<strangers::StrangerView>,
     checks: checks::ChecksView,
 }
 
@@ -115,6 +117,7 @@ impl Default for Shared {
             guests: guests::GuestsView::default(),
             hosts: hosts::HostsView::default(),
             ownership: ownership::OwnershipView::default(),
+            strangers: Vec::new(),
             checks: checks::ChecksView::default(),
         }
     }

@@ -13,6 +13,7 @@ use crate::inventory::InventoryView;
 use crate::ownership::OwnershipView;
 use crate::routing::StandbyView;
 use crate::storage::StorageView;
+use crate::strangers::StrangerView;
 use crate::view::{Role, Status};
 
 /// New fields of `/status` belong here: [`Status`] is exhaustive, so a new field there would break its users.
@@ -36,6 +37,8 @@ pub struct StatusReport {
     pub hosts: HostsView,
     #[serde(default)]
     pub ownership: OwnershipView,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub strangers: Vec<StrangerView>,
     /// Only the active front-end has them, and only while it can read Kubernetes' pods.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub standbys: Vec<StandbyView>,
@@ -70,6 +73,7 @@ impl StatusBoard {
             },
             hosts: shared.hosts.clone(),
             ownership: shared.ownership.clone(),
+            strangers: shared.strangers.clone(),
         }
     }
 }

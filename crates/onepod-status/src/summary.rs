@@ -178,12 +178,19 @@ fn last_backup(status: &Status, repository: RepositoryState, now: Timestamp) -> 
         .as_ref()
         .and_then(|own| own.restored_from.as_ref());
     match &status.backup {
-        Some(backup) => match (backup.last_success, repository, restored_from) {
-            (Some(time), ..) => format!("{} ago{}", span(now.duration_since(time)), repository.remark()),
-            (None, RepositoryState::Read, Some(id)) => format!("none yet (restored from backup {id})"),
-            (None, RepositoryState::Read, None) => "none yet".to_owned(),
-            (None, ..) => format!("{UNKNOWN}{}", repository.remark()),
-        },
+        Some(backup) => {
+            let age = match (backup.last_success, repository, restored_from) {
+                (Some(time), ..) => format!("{} ago{}", span(now.duration_since(time)), repository.remark()),
+                (None, RepositoryState::Read, Some(id)) => format!("none yet (restored from backup {id})"),
+                (None, RepositoryState::Read, None) => "none yet".to_owned(),
+                (None, ..) => format!("{UNKNOWN}{}", repository.remark()),
+            };
+            if backup.is_in_cluster() {
+                age + ", to a volume in the same cluster"
+            } else {
+                age
+            }
+        }
         None if status.phase == Phase::Running => "none, because backups are not configured".to_owned(),
         // The state of the backups is published only after the stages.
         None => UNKNOWN.to_owned(),

@@ -110,6 +110,7 @@ pub(super) fn clear_backup(view: &mut BackupView) {
     view.seconds = 0;
     view.added_bytes = 0;
     view.total_bytes = 0;
+    view.disks_saved = None;
 }
 
 /// Exchanges the status with the database, which has that of the front-ends with other volumes. A restore leaves it there.

@@ -21,6 +21,9 @@ pub(crate) const MANUAL_TAG: &str = "manual";
 /// versions of onepod wrote no such tag (`installation`).
 pub(crate) const EARLIER: &str = "earlier";
 
+/// How many digits of a snapshot's id name a backup.
+pub(crate) const SHORT_ID_LENGTH: usize = 8;
+
 pub(crate) const CLONE_TAG: &str = "clone";
 
 /// A complete backup, as the tags of its snapshot describe it.
@@ -84,6 +87,15 @@ impl Snapshot {
         self.tag("installation").unwrap_or(EARLIER)
     }
 
+    /// As much of an entry as says who has written the snapshot, and when.
+    pub(crate) fn writer(&self) -> Entry {
+        Entry {
+            installation: self.installation().to_owned(),
+            time: self.time,
+            ..Entry::default()
+        }
+    }
+
     /// The backup whose files are in this snapshot. `None` for other snapshots, such as database dumps.
     pub(crate) fn entry(&self) -> Option<Entry> {
         let adopted = self.values("adopted").filter_map(|value| {
@@ -94,7 +106,7 @@ impl Snapshot {
         self.values("request")
             .for_each(|digest| requests.add_digest(digest));
         self.has_tag(TAG).then_some(Entry {
-            id: self.id.get(..8)?.to_owned(),
+            id: self.id.get(..SHORT_ID_LENGTH)?.to_owned(),
             time: self.time,
             cloud: self.tag("cloud")?.to_owned(),
             release: self.tag("release")?.to_owned(),

@@ -96,6 +96,9 @@ pub(crate) struct Snapshot {
     pub(crate) time: Timestamp,
     #[serde(default)]
     pub(crate) tags: Vec<String>,
+    /// The directories that were saved.
+    #[serde(default)]
+    pub(crate) paths: Vec<PathBuf>,
     #[serde(default)]
     pub(crate) summary: Statistics,
 }
@@ -359,6 +362,25 @@ impl<'a> Restic<'a> {
         self.save(tool, progress).await
     }
 
+    /// Saves directories under their absolute paths, without the hidden entries at their tops. Only the files that differ from
+    /// the snapshot `parent` are read.
+    pub(crate) async fn save_directories(
+        &self,
+        directories: &[PathBuf],
+        parent: Option<&str>,
+        tags: &str,
+        progress: Progress<'_>,
+    ) -> Result<Summary, BackupError> {
+        let mut tool = self.tool(&["backup", "--json", "--tag", tags]);
+        tool.arguments
+            .extend(parent.map(|id| format!("--parent={id}").into()));
+        for directory in directories {
+            tool.arguments
+                .extend(["--exclude".into(), directory.join(".*").into(), directory.into()]);
+        }
+        self.save(tool, progress).await
+    }
+
     /// Reads a small file from a snapshot, as text.
     pub(crate) async fn read(&self, snapshot: &str, path: &str) -> Result<String, BackupError> {
         self.run(self.reader(&["dump", snapshot, path])).await
@@ -415,7 +437,7 @@ impl<'a> Restic<'a> {
         filter: &str,
         paths: &[String],
     ) -> Result<(), BackupError> {
-        let mut tool = self.reader(&["restore", snapshot]);
+        let mut tool = self.reader(&["restore", "--sparse", snapshot]);
         for path in paths {
             tool.arguments.extend([filter.into(), path.into()]);
         }

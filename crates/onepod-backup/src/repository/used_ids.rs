@@ -28,7 +28,11 @@ pub(crate) async fn tag_name(settings: &Settings, paths: &Paths) -> Result<Strin
     let zone = Membership::read(settings, paths)
         .await?
         .map_or(0, |zone| zone.zone_id);
-    Ok(format!("ids-of-zone-{zone}"))
+    Ok(tag_of_zone(zone))
+}
+
+fn tag_of_zone(zone: i32) -> String {
+    format!("ids-of-zone-{zone}")
 }
 
 /// The tag with the database's present counters.
@@ -55,6 +59,32 @@ pub(crate) fn highest(snapshots: &[Snapshot], name: &str) -> Counters {
         }
     }
     highest
+}
+
+/// Makes the start of an empty cloud examine the hosts, and skip the ids that any backup with this installation's name has used. A repository
+/// that cannot be read leaves the gap that follows each setback.
+pub async fn prepare_empty_start(
+    installation: &mut Installation,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) {
+    installation.note_setback();
+    let (Some(backup), Some(name)) = (settings.backup(), settings.installation_name()) else {
+        return;
+    };
+    let read = async {
+        let restic = Restic::new(backup, paths, tools)?;
+        restic.try_snapshots(&format!("name={name}"), TIMEOUT).await
+    };
+    match read.await {
+        Ok(snapshots) => {
+            for (pool, last) in highest(&snapshots.unwrap_or_default(), &tag_of_zone(0)) {
+                counters::include(&mut installation.replaced_counters, &pool, last);
+            }
+        }
+        Err(error) => tracing::warn!("ids: those of the earlier cloud are unknown: {error}"),
+    }
 }
 
 /// Records the database's counters without a backup.

@@ -47,7 +47,12 @@ pub enum Decision {
     /// Continue with the existing database, and record this state for the restore request.
     Keep(RequestState, Option<String>),
     Restore(Box<Plan>),
-    Bootstrap(Option<String>),
+    /// Create the first cloud, or continue with that.
+    Bootstrap,
+    /// Create an empty cloud on request, although there may have been one, whose guests still run.
+    StartEmpty(String),
+    /// Nothing but the repository could tell of an earlier cloud, and it cannot be read.
+    AskAgain(String),
     /// Keep the pod unready, because the database is empty although a cloud has existed. An administrator
     /// must choose between a restore and an empty cloud.
     Wait(String),
@@ -124,7 +129,7 @@ pub fn decide(facts: &Facts<'_>, backups: Listing<'_>) -> Decision {
         (Content::Bootstrap, ..)
             if whole.is_none_or(|request| facts.requests().state_of(request) != RequestState::New) =>
         {
-            Decision::Bootstrap(None)
+            Decision::Bootstrap
         }
         (Content::Nothing | Content::Bootstrap, _, request) => fill(facts, request, backups),
     }
@@ -174,11 +179,13 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
         };
     }
     let evidence = match (own.as_slice(), reader.installation, backups) {
-        ([], None, Ok(_)) => return Decision::Bootstrap(None),
+        ([], None, Ok(_)) => return Decision::Bootstrap,
+        ([], None, Err(reason)) if may_start_empty => format!("the repository may have backups ({reason})"),
         ([], None, Err(reason)) => {
-            return Decision::Bootstrap(Some(format!(
-                "is empty and gets a new cloud. It is unknown whether the repository has backups of an earlier one: {reason}"
-            )));
+            return Decision::AskAgain(format!(
+                "is empty, and it is unknown whether the repository has backups of an earlier cloud: {reason}. To start with an empty \
+                 cloud anyway, set ONEPOD_START_EMPTY=yes (Helm: restore.startEmpty=true)"
+            ));
         }
         ([], Some(_), _) => "this volume was in use before".to_owned(),
         (own, ..) => format!(
@@ -187,9 +194,9 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
         ),
     };
     if may_start_empty {
-        return Decision::Bootstrap(Some(format!(
+        return Decision::StartEmpty(format!(
             "is empty, although {evidence}. It gets a new cloud because of ONEPOD_START_EMPTY"
-        )));
+        ));
     }
     // The Helm chart's Job that fills the Kubernetes Secret may have generated an encryption key that fits no
     // backup. That Job replaces the key only with `restore.overwrite`, so the message names that setting.

@@ -1,8 +1,6 @@
 //! Looks for the images and disks that the database expects on this front-end, and adds up those that no backup has.
 
 use std::collections::BTreeSet;
-use std::fs::{self, Metadata};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -47,13 +45,17 @@ async fn check(
 ) -> Result<FilesView, BoxError> {
     let location = local_files::location(settings, paths)?;
     let files = local_files::list(&location, settings, paths).await?;
-    let backup = backup.filter(|_| {
-        settings
-            .backup()
-            .is_some_and(|backup| backup.include.contains("datastores"))
+    let has_all_datastores = settings
+        .backup()
+        .is_some_and(|backup| backup.include.contains("datastores"));
+    let saved = backup.map_or(Saved::Nothing, |backup| {
+        match (has_all_datastores, backup.disks_saved) {
+            (true, _) => Saved::Datastores(Box::new(backup)),
+            (false, time) => time.map_or(Saved::Nothing, Saved::OwnVolumes),
+        }
     });
     let (directory, own_paths) = (location.clone(), paths.clone());
-    let mut view = spawn_blocking(move || inspect(files, &directory, backup.as_ref(), &own_paths)).await?;
+    let mut view = spawn_blocking(move || inspect(files, &directory, &saved, &own_paths)).await?;
     if !view.missing.is_empty() {
         // Meanwhile a user may have deleted the image, or resumed the guest.
         let files = local_files::list(&location, settings, paths).await?;
@@ -68,23 +70,35 @@ async fn check(
     Ok(view)
 }
 
-/// `backup` is the last one, if backups include the datastores.
-fn inspect(files: Vec<LocalFile>, location: &Path, backup: Option<&BackupView>, paths: &Paths) -> FilesView {
-    let mut view = FilesView::default();
-    let saved_at = backup
-        .and_then(|backup| backup.last_success)
-        .map(Timestamp::as_second);
-    let mut saved = 0;
-    for file in files {
-        for part in parts(&file.path) {
-            // A thin disk has fewer blocks than bytes.
-            let bytes = part.len().min(part.blocks() * 512);
-            // The transfer of a guest keeps the time of its last write, but not that of the inode.
-            if file.path.starts_with(DEFAULT_LOCATION) && Some(part.ctime()) <= saved_at {
-                saved += bytes;
-            } else {
-                view.bytes_without_backup += bytes;
+/// What the last backup has.
+enum Saved {
+    Nothing,
+    OwnVolumes(Timestamp),
+    Datastores(Box<BackupView>),
+}
+
+impl Saved {
+    fn has(&self, file: &LocalFile, paths: &Paths) -> bool {
+        let changed = file.changed(paths);
+        match self {
+            Self::Nothing => false,
+            Self::OwnVolumes(time) => file.is_only_on_own_volume(paths) && changed <= Some(time.as_second()),
+            Self::Datastores(backup) => {
+                file.path.starts_with(DEFAULT_LOCATION)
+                    && changed <= backup.last_success.map(Timestamp::as_second)
             }
+        }
+    }
+}
+
+fn inspect(files: Vec<LocalFile>, location: &Path, saved: &Saved, paths: &Paths) -> FilesView {
+    let mut view = FilesView::default();
+    let mut saved_bytes = 0;
+    for file in files {
+        if saved.has(&file, paths) {
+            saved_bytes += file.bytes(paths);
+        } else {
+            view.bytes_without_backup += file.bytes(paths);
         }
         if file.is_missing(paths) {
             view.missing.push(MissingFile::new(
@@ -96,8 +110,8 @@ fn inspect(files: Vec<LocalFile>, location: &Path, backup: Option<&BackupView>, 
         }
     }
     // A smaller backup was made before the datastores were included.
-    if backup.is_some_and(|backup| backup.total_bytes < saved) {
-        view.bytes_without_backup += saved;
+    if matches!(saved, Saved::Datastores(backup) if backup.total_bytes < saved_bytes) {
+        view.bytes_without_backup += saved_bytes;
     }
     for directory in DEFAULT_DATASTORES.map(|id| location.join(id)) {
         if !directory
@@ -109,16 +123,4 @@ fn inspect(files: Vec<LocalFile>, location: &Path, backup: Option<&BackupView>, 
         }
     }
     view
-}
-
-/// A disk's file, and those of its snapshots.
-fn parts(disk: &Path) -> impl Iterator<Item = Metadata> {
-    let snapshots = fs::read_dir(format!("{}.snap", disk.display()))
-        .into_iter()
-        .flatten()
-        .flatten();
-    let all = snapshots
-        .flat_map(|entry| entry.metadata())
-        .chain(fs::symlink_metadata(disk));
-    all.filter(Metadata::is_file)
 }

@@ -1,7 +1,9 @@
-//! The one answer to "which files of the cloud are on this front-end?", for the preflight, the status and the restore.
+//! The one answer to "which files of the cloud are on this front-end?", for the preflight, the status, the backups and the restore.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt;
+use std::fs::{self, Metadata};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use one_objects::vm::{self, LcmState};
@@ -25,6 +27,12 @@ pub const DEFAULT_LOCATION: &str = "/var/lib/one/datastores";
 /// Bounds the memory for a large pool.
 const PAGE_ROWS: usize = 500;
 
+/// The unit of `st_blocks`.
+const BLOCK_BYTES: u64 = 512;
+
+/// With these transfer drivers, hosts mount the datastore too.
+const SHARING_DRIVERS: [&str; 3] = ["shared", "qcow2", "fs_lvm"];
+
 /// The file of an image, or a disk of a stopped or undeployed guest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -35,6 +43,8 @@ pub struct LocalFile {
     pub path: PathBuf,
     /// Whether the file must exist now. Otherwise it is being made, moved or removed.
     pub is_settled: bool,
+    /// Whether hosts use the file in its place, and may be writing to it.
+    pub is_shared: bool,
 }
 
 impl LocalFile {
@@ -45,15 +55,69 @@ impl LocalFile {
             name: name.to_owned(),
             path: path.as_ref().components().collect(),
             is_settled: true,
+            is_shared: false,
         }
     }
 
-    /// Blocks while a file server hangs. A guest's disk can be a link to storage that only the hosts mount.
+    /// A guest's disk can be a link to storage that only the hosts mount. Like the functions below, it blocks while a file server hangs.
     pub fn is_missing(&self, paths: &Paths) -> bool {
-        let path = paths
-            .root()
-            .join(self.path.strip_prefix("/").unwrap_or(&self.path));
+        let path = self.below_root(paths);
         self.is_settled && !(path.exists() || self.object == ObjectKind::Vm && path.is_symlink())
+    }
+
+    /// The folder of its datastore, and the name of what it has there: the image's file, or the guest's folder.
+    pub fn place(&self, paths: &Paths) -> Option<(PathBuf, String)> {
+        let path = self.below_root(paths);
+        let entry = if self.object == ObjectKind::Vm {
+            path.parent()?
+        } else {
+            &path
+        };
+        Some((
+            entry.parent()?.to_owned(),
+            entry.file_name()?.to_str()?.to_owned(),
+        ))
+    }
+
+    /// Whether only the front-end's own volumes have it. Storage that is mounted for one datastore is the operator's.
+    pub fn is_only_on_own_volume(&self, paths: &Paths) -> bool {
+        let device = |path: &Path| Some(path.ancestors().find_map(|path| path.metadata().ok())?.dev());
+        let own = [paths.data(), paths.data().join("datastores")].map(|path| device(&path));
+        let datastore = self.place(paths).map(|(datastore, _)| device(&datastore));
+        !self.is_shared && datastore.is_some_and(|device| own.contains(&device))
+    }
+
+    /// The bytes of its data and of its snapshots. A thin disk has fewer blocks than bytes.
+    pub fn bytes(&self, paths: &Paths) -> u64 {
+        let files = self.parts(paths).filter(Metadata::is_file);
+        files
+            .map(|file| file.len().min(file.blocks() * BLOCK_BYTES))
+            .sum()
+    }
+
+    /// The Unix time of its last change or arrival. The transfer of a guest keeps the time of its last write, but not that of the inode.
+    pub fn changed(&self, paths: &Paths) -> Option<i64> {
+        let entry = self
+            .place(paths)
+            .and_then(|(datastore, name)| datastore.join(name).symlink_metadata().ok());
+        self.parts(paths).chain(entry).map(|part| part.ctime()).max()
+    }
+
+    fn parts(&self, paths: &Paths) -> impl Iterator<Item = Metadata> {
+        let path = self.below_root(paths);
+        let snapshots = fs::read_dir(path.with_added_extension("snap"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        snapshots
+            .flat_map(|entry| entry.metadata())
+            .chain(fs::symlink_metadata(path))
+    }
+
+    fn below_root(&self, paths: &Paths) -> PathBuf {
+        paths
+            .root()
+            .join(self.path.strip_prefix("/").unwrap_or(&self.path))
     }
 }
 
@@ -128,8 +192,12 @@ pub fn location_in(oned_conf: &[u8]) -> Result<PathBuf, BoxError> {
 
 pub(crate) async fn images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalFile>, QueryError> {
     let all = datastores::list(settings, paths).await?.into_iter();
+    let is_shared = |body: &str| {
+        xml::Document::parse(body)
+            .is_ok_and(|datastore| SHARING_DRIVERS.contains(&datastore.root().string("TM_MAD")))
+    };
     let local = all
-        .filter_map(|(body, id)| is_local(&body).then_some(id))
+        .filter_map(|(body, id)| is_local(&body).then(|| (id, is_shared(&body))))
         .collect();
     let mut found = Vec::new();
     let query = "SELECT body, CAST(oid AS CHAR) FROM image_pool WHERE body LIKE '%<SOURCE><![CDATA[/%'";
@@ -161,14 +229,16 @@ async fn each_row(
     }
 }
 
-fn image(id: i32, body: &str, local_datastores: &BTreeSet<i64>) -> Option<LocalFile> {
+/// `local_datastores` says of each whether it is shared.
+fn image(id: i32, body: &str, local_datastores: &BTreeMap<i64, bool>) -> Option<LocalFile> {
     let document = document::read("image_pool", id, body)?;
     let image = document.root();
     let source = image.string("SOURCE");
-    if !source.starts_with('/') || !local_datastores.contains(&image.number("DATASTORE_ID")?) {
+    if !source.starts_with('/') {
         return None;
     }
     Some(LocalFile {
+        is_shared: *local_datastores.get(&image.number("DATASTORE_ID")?)?,
         is_settled: image.number::<image::State>("STATE")?.is_complete(),
         ..LocalFile::new(ObjectKind::Image, id, image.string("NAME"), source)
     })
@@ -233,7 +303,7 @@ mod tests {
                 "<IMAGE><NAME>a</NAME><SOURCE>/a</SOURCE><STATE>{state}</STATE><DATASTORE_ID>{datastore}</DATASTORE_ID></IMAGE>"
             );
             assert_eq!(
-                image(0, &body, &[1].into()).is_some_and(|file| file.is_settled),
+                image(0, &body, &[(1, false)].into()).is_some_and(|file| file.is_settled),
                 has_file,
                 "{body}"
             );

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use onepod_database::local_files::LocalFile;
 use onepod_os::format;
+use onepod_os::paths::BACKUP_IN_CLUSTER;
 
 use super::objects::{Id, Object, ResourceKind};
 use super::upgrade::Upgrade;
@@ -247,8 +248,17 @@ fn deletions(upgrade: &Upgrade<'_>, intent: &Intent<'_>) -> Vec<Finding> {
 
 fn backups_end(upgrade: &Upgrade<'_>) -> Option<Finding> {
     let (installed, new) = upgrade.both(Component::FrontEnd)?;
+    let repository = |side| upgrade.value(side, "ONEPOD_BACKUP_REPOSITORY");
+    let is_in_cluster = |side| repository(side).as_deref() == Some(BACKUP_IN_CLUSTER);
     let has_backups = |side| upgrade.setting(side, "ONEPOD_BACKUP_REPOSITORY").is_some();
-    (has_backups(installed) && !has_backups(new)).then(|| {
-        Finding::Warning("this upgrade switches the backups off, because its values have no backup.repository. If you have forgotten a file of values, upgrade again with it.".to_owned())
-    })
+    let effect = match (has_backups(installed), has_backups(new)) {
+        (true, false) if !is_in_cluster(installed) => "switches the backups off",
+        (true, true) if !is_in_cluster(installed) && is_in_cluster(new) => {
+            "moves the backups to a volume in the same cluster"
+        }
+        _ => return None,
+    };
+    Some(Finding::Warning(format!(
+        "this upgrade {effect}, because its values have no backup.repository. If you have forgotten a file of values, upgrade again with it."
+    )))
 }

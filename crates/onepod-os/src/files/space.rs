@@ -31,8 +31,12 @@ impl Capacity {
     }
 
     /// The percentage is that of the alert `OpenNebulaVolumeNearlyFull`.
+    pub fn nearly_full_below(self) -> u64 {
+        self.total / 10
+    }
+
     pub fn is_nearly_full(self) -> bool {
-        self.is_below(self.total / 10)
+        self.is_below(self.nearly_full_below())
     }
 
     /// The percentage is that of the alert `OpenNebulaVolumeFull`, but a large disk with gigabytes left is not full.

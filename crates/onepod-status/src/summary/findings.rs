@@ -19,6 +19,7 @@ mod hosts;
 mod ownership;
 mod results;
 mod start;
+mod strangers;
 
 /// The limits of the alerts of the same subjects.
 const MAX_ZONE_LAG_SECONDS: u64 = 60;
@@ -110,6 +111,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     found.extend(interrupted(report));
     found.extend(unreadable(report));
     found.extend(guests(&report.guests, report.checks.progress.zombies.clone()));
+    found.extend(strangers::problems(&report.strangers));
     found.extend(replication(status));
     found.extend(database(status));
     found.extend(hosts::problems(&report.hosts));

@@ -3,9 +3,11 @@
 use jiff::Timestamp;
 use onepod_os::files::versioned::Versioned;
 use onepod_os::format::{bytes, span};
+use onepod_os::paths::BACKUP_IN_CLUSTER;
 use serde::{Deserialize, Serialize};
 
 use crate::StatusBoard;
+use crate::checks::{ChecksView, FilesView};
 
 /// The backups of this front-end.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +23,9 @@ pub struct BackupView {
     /// What it added to the repository.
     pub added_bytes: u64,
     pub total_bytes: u64,
+    /// The repository has all images and disks of the front-end's own volumes that have not changed since this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disks_saved: Option<Timestamp>,
     /// When the next one should start.
     pub due: Option<Timestamp>,
     /// The last successful check of the repository.
@@ -119,13 +124,15 @@ impl BackupView {
             .is_some_and(|step| !step.starts_with(Self::WAITING))
     }
 
-    /// The last backup, the next one and the last check, for people.
-    pub fn describe(&self, now: Timestamp) -> String {
-        self.describe_with(RepositoryState::Read, now)
+    /// Whether the repository would be lost together with the cluster.
+    pub fn is_in_cluster(&self) -> bool {
+        self.repository == BACKUP_IN_CLUSTER
     }
 
-    /// The same, but says that there is no backup only if the repository has confirmed it.
-    pub fn describe_with(&self, repository: RepositoryState, now: Timestamp) -> String {
+    /// The last backup, the next one and the last check, for people. It says that there is no backup only if the repository has
+    /// confirmed it.
+    pub fn describe(&self, checks: &ChecksView, now: Timestamp) -> String {
+        let repository = checks.backup_repository;
         let ago = |time: Timestamp| span(now.duration_since(time));
         let last = match (self.last_success, &self.snapshot) {
             (Some(time), Some(snapshot)) => format!(
@@ -156,10 +163,25 @@ impl BackupView {
             }) => {
                 format!("; the drill {} ago has failed: {problem}", ago(*time))
             }
-            Some(drill) => format!("; last drill passed {} ago", ago(drill.time)),
+            Some(drill) => format!(
+                "; last drill {} {} ago",
+                checks.files.verdict_of_drill(),
+                ago(drill.time)
+            ),
             None => String::new(),
         };
         format!("{last}{}; {next}; {check}{drill}", repository.remark())
+    }
+}
+
+impl FilesView {
+    /// What a drill without a problem has shown. It has not passed while an image or a guest's disk could not be restored.
+    pub fn verdict_of_drill(&self) -> &'static str {
+        if self.bytes_without_backup == 0 {
+            "passed"
+        } else {
+            "restored only the database"
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use one_xmlrpc::{Client, Endpoint};
 use onepod_backup::BackupError;
 use onepod_backup::create::{Backups, status};
-use onepod_backup::installation::store;
+use onepod_backup::installation::{Installation, store};
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
@@ -26,7 +26,7 @@ use onepod_status::StatusBoard;
 use onepod_supervisor::handle::Handle;
 use onepod_supervisor::services::Config;
 use onepod_supervisor::{PodReadiness, SupervisorContext};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time;
 
 use super::resume::Resume;
@@ -51,6 +51,8 @@ pub(super) struct Context {
     pub(super) history_purge: HistoryPurge,
     /// `None` without a proxy.
     pub(super) traffic: Option<Traffic>,
+    /// The API's filter tells of each call that may have brought a host or a datastore.
+    pub(super) places_changed: Arc<Notify>,
     lease: Option<watch::Receiver<LeaseState>>,
     readiness: watch::Receiver<PodReadiness>,
     is_bootstrapping: AtomicBool,
@@ -112,6 +114,7 @@ impl Context {
             interrupted,
             history_purge: HistoryPurge::default(),
             traffic: prepared.proxy.as_ref().map(Proxy::traffic),
+            places_changed: Arc::default(),
             lease: prepared.database.lease_state(),
             readiness: supervisor.readiness.subscribe(),
             is_bootstrapping: prepared.bootstrapping.into(),
@@ -121,7 +124,11 @@ impl Context {
 
     pub(super) fn start_filter(&self) -> Result<onepod_api::Server, BoxError> {
         let config = onepod_api::Config::read(&self.settings, &self.paths)?;
-        Ok(onepod_api::Server::start(config, self.traffic.clone())?)
+        let observers = onepod_api::Observers {
+            traffic: self.traffic.clone(),
+            places_changed: Arc::clone(&self.places_changed),
+        };
+        Ok(onepod_api::Server::start(config, observers)?)
     }
 
     pub(super) fn backups(&self) -> Backups {
@@ -133,13 +140,20 @@ impl Context {
         }
     }
 
+    async fn change_installation(&self, change: fn(&mut Installation)) -> Result<(), BoxError> {
+        let settings = self.credentials.current_settings();
+        let mut installation = store::current(&settings, &self.paths).await?;
+        change(&mut installation);
+        Ok(store::save(&installation, &settings, &self.paths).await?)
+    }
+
     /// Runs work on the backup repository, unless this front-end stands back. Cancels it as soon as a standby may take over, which would
     /// take its lock on the repository for abandoned.
     pub(super) async fn while_active(
         &self,
         work: impl Future<Output = Result<(), BackupError>>,
     ) -> Result<(), BoxError> {
-        self.ownership.expect_own_storage().await?;
+        self.ownership.expect_own_backups().await?;
         let Some(mut lease) = self.lease.clone().filter(|_| self.settings.has_standby()) else {
             return Ok(work.await?);
         };
@@ -228,10 +242,11 @@ impl onepod_hosts::ownership::Pod for Context {
     }
 
     async fn request_recovery(&self) -> Result<(), BoxError> {
-        let settings = self.credentials.current_settings();
-        let mut installation = store::current(&settings, &self.paths).await?;
-        installation.note_setback();
-        Ok(store::save(&installation, &settings, &self.paths).await?)
+        self.change_installation(Installation::note_setback).await
+    }
+
+    async fn withdraw_recovery(&self) -> Result<(), BoxError> {
+        self.change_installation(Installation::clear_setback).await
     }
 
     fn restart(&self, reason: &str) {

@@ -10,6 +10,7 @@ use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, reco
 use onepod_credentials::accounts;
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, encoded_twice, growth};
+use onepod_guests::strangers;
 use onepod_os::error::BoxError;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
@@ -40,6 +41,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| cx.backups().take_over().await);
     tasks.background(watch_guests);
+    tasks.background(watch_strangers);
     tasks.background(async |cx| Box::pin(cx.ownership.watch(&*cx)).await);
     tasks.background(watch_hosts);
     tasks.background(check_results);
@@ -178,6 +180,14 @@ async fn watch_guests(cx: Arc<Context>) {
     if matches!(store::is_clone(&cx.paths), Ok(false)) && !cx.is_bootstrapping() {
         let settings = || cx.credentials.current_settings();
         Box::pin(onepod_guests::watch(settings, &cx.paths, &cx.tools, &cx.board)).await;
+    }
+}
+
+async fn watch_strangers(cx: Arc<Context>) {
+    if matches!(store::is_clone(&cx.paths), Ok(false)) && cx.is_ready().await {
+        let settings = || cx.credentials.current_settings();
+        let watch = strangers::watch(settings, &cx.places_changed, &cx.paths, &cx.tools, &cx.board);
+        Box::pin(watch).await;
     }
 }
 

@@ -51,6 +51,36 @@ fn restored_after_total_loss(bed: &mut TestBed) -> Result<()> {
     bed.start_again()?.stop()
 }
 
+/// Both volumes are lost, so only the repository knows of the cloud and of its ids.
+#[fault]
+fn no_empty_cloud_starts_unasked_or_with_old_ids(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    bed.pod.set("OPENNEBULA_INSTALLATION_NAME", "site/opennebula");
+    let mut front_end = bed.start_services()?;
+    bed.query("REPLACE INTO opennebula.pool_control VALUES ('vm_pool', 4711)")?;
+    back_up(&front_end)?;
+    front_end.stop()?;
+
+    lose_everything(bed)?;
+    set_secret(
+        bed,
+        "ONEPOD_BACKUP_PASSWORD",
+        "the-password-of-another-repository",
+    )?;
+    let mut front_end = bed.start()?;
+    front_end.wait_unready(&["unknown whether the repository has backups", "ONEPOD_START_EMPTY"])?;
+    front_end.stop()?;
+
+    set_secret(bed, "ONEPOD_BACKUP_PASSWORD", PASSWORD)?;
+    bed.pod.set("ONEPOD_START_EMPTY", "yes");
+    let _front_end = bed.start_services()?;
+    let id: i64 = bed
+        .call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?
+        .parse()?;
+    ensure!(id > 4711, "the first VM has the id {id}");
+    Ok(())
+}
+
 /// The settings still ask for a restore over the database, and somebody restores and repairs it by hand. The next start keeps the result.
 #[fault]
 fn a_restore_by_hand_is_not_overwritten(bed: &mut TestBed) -> Result<()> {
@@ -239,6 +269,8 @@ fn damage(folder: &Path) -> Result<(PathBuf, Vec<u8>)> {
 fn backs_up_by_sftp(bed: &mut TestBed) -> Result<()> {
     const RESET: &str = "kex_exchange_identification: read: Connection reset by peer";
     configure_sftp(bed)?;
+    // The first start would wait for this server, which it starts only later.
+    bed.pod.set("ONEPOD_START_EMPTY", "yes");
     let mut front_end = bed.start_services()?;
     // The start's own look at the repository must not use up a failure.
     crate::backup_report::wait_for_repository(&front_end, "read")?;

@@ -22,7 +22,8 @@ const CONTENTS: &str = "SELECT CONCAT_WS(' ', (SELECT COUNT(*) FROM opennebula.u
     (SELECT COUNT(*) FROM opennebula.cluster_datastore_relation WHERE cid = 0), \
     (SELECT COUNT(*) FROM opennebula.zone_pool WHERE oid = 0), (SELECT COUNT(*) FROM opennebula.vdc_pool WHERE oid = 0), \
     (SELECT COUNT(*) FROM opennebula.acl WHERE oid < 6), \
-    (SELECT COUNT(*) FROM opennebula.pool_control WHERE last_oid = 99), \
+    (SELECT COUNT(*) FROM opennebula.pool_control WHERE last_oid >= 99 AND tablename IN ('cluster_pool', 'datastore_pool', \
+    'group_pool', 'marketplace_pool', 'secgroup_pool', 'vdc_pool', 'zone_pool')), \
     (SELECT state FROM opennebula.onepod_bootstrap))";
 const COMPLETE: &str = "2 2 2 1 3 3 1 1 6 7 complete";
 

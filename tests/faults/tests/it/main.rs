@@ -17,6 +17,7 @@
 mod advice;
 mod archive;
 mod backup;
+mod backup_disks;
 mod backup_handover;
 mod backup_report;
 mod backup_steps;

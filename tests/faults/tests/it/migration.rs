@@ -34,12 +34,21 @@ pub(crate) const OLDER: &str = "6.10.0";
 #[fault]
 fn failed_migration_is_undone(bed: &mut TestBed) -> Result<()> {
     let version = create_older(bed)?;
+    let runs = |bed: &TestBed| {
+        let record = fs::read(bed.pod.volume().join(".onepod/installation.json"))?;
+        anyhow::Ok(serde_json::from_slice::<serde_json::Value>(&record)?["runs"].take())
+    };
+    let known_to_hosts = runs(bed)?;
     for _ in 0..2 {
         let mut front_end = start_broken(bed)?;
         fs::write(bed.pod.path("tmp/continue"), "")?;
         bed.expect_exit(&mut front_end, 1, &[OLDER, &version, "restored"])?;
         bed.database.expect_schema(OLDER)?;
     }
+    ensure!(
+        runs(bed)? == known_to_hosts,
+        "failed starts push out the run that the hosts know"
+    );
     ensure!(dumps(bed)?.len() == 1, "the same data is in {:?}", dumps(bed)?);
     // The dump of the last attempt no longer has the same contents.
     bed.query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;

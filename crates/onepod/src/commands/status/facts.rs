@@ -15,7 +15,7 @@ const TAKEOVER_NEWS_TIME: SignedDuration = SignedDuration::from_hours(24);
 pub(super) fn all(report: &StatusReport, now: Timestamp) -> impl Iterator<Item = (&'static str, String)> {
     let status = &report.status;
     let facts = [
-        ("Backups", backups(status, now)),
+        ("Backups", backups(report, now)),
         ("Standby", standby(report)),
         ("Lease", lease(status, now)),
         ("Database", database(status)),
@@ -80,8 +80,8 @@ fn database(status: &Status) -> Option<String> {
     Some(format!("{product}, {}", database.server))
 }
 
-fn backups(status: &Status, now: Timestamp) -> Option<String> {
-    let backup = status.backup.as_ref()?;
+fn backups(report: &StatusReport, now: Timestamp) -> Option<String> {
+    let backup = report.status.backup.as_ref()?;
     let ago = |time: Timestamp| span(now.duration_since(time));
     let next = match (&backup.running, backup.due) {
         (Some(step), _) => Some(format!("{step}, {}", bytes(backup.read_bytes))),
@@ -95,7 +95,11 @@ fn backups(status: &Status, now: Timestamp) -> Option<String> {
     let drill = match &backup.last_drill {
         Some(drill) => match &drill.problem {
             Some(problem) => format!("the drill {} ago says: {problem}", ago(drill.time)),
-            None => format!("drill passed {} ago", ago(drill.time)),
+            None => format!(
+                "drill {} {} ago",
+                report.checks.files.verdict_of_drill(),
+                ago(drill.time)
+            ),
         },
         None => "no drill yet".to_owned(),
     };

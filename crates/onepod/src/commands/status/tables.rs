@@ -319,11 +319,7 @@ fn backup(report: &StatusReport, now: Timestamp, view: View) -> String {
         paint("BACKUP", Colour::Head, view),
         sanitize(&backup.repository),
         installation.unwrap_or_default(),
-        indented(
-            &sanitize(&backup.describe_with(report.checks.backup_repository, now)),
-            colour,
-            view
-        )
+        indented(&sanitize(&backup.describe(&report.checks, now)), colour, view)
     )
 }
 

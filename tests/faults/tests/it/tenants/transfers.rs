@@ -5,6 +5,7 @@ use support::opennebula::text;
 use support::wait::until_every;
 
 use super::{DRIVER_TIMEOUT, Tenant, expect_refusal, wait_for};
+use crate::backup_steps;
 use crate::disks::imports::{free_mebibytes, mount_ext4};
 use crate::prelude::*;
 use crate::volume::FILLER;
@@ -201,6 +202,30 @@ fn a_resume_finds_the_disk_that_an_undeployment_has_left_on_a_host(bed: &mut Tes
         expect_marker(host)?;
     }
     guest.hosts.first.run(&format!("! test -e {FOLDER}")).map(drop)
+}
+
+#[fault]
+fn an_image_and_an_undeployed_guest_outlive_the_loss_of_both_volumes(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("guests on libvirt") {
+        return Ok(());
+    }
+    backup_steps::configure(bed)?;
+    bed.pod.environment.remove("ONEPOD_BACKUP_INCLUDE");
+    let mut guest = Guest::start(bed, 72, false)?;
+    guest.act("undeploy-hard")?;
+    reach(bed, UNDEPLOYED)?;
+    backup_steps::back_up(&guest.front_end)?;
+    let checksum = ["sh", "-c", "sha256sum datastores/1/*"];
+    let images = guest.front_end.run(&checksum)?;
+    guest.front_end.stop()?;
+
+    process::run_line("umount --lazy", &[&guest.volume])?;
+    backup_steps::lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let front_end = bed.start_services()?;
+    ensure!(front_end.run(&checksum)? == images, "other images");
+    deploy(bed, 0)?;
+    expect_marker(&guest.hosts.first)
 }
 
 #[fault]

@@ -47,7 +47,7 @@ pub(super) fn allocate(context: &Context<'_>) -> Outcome {
         "PERSISTENT",
         i64::from(template.take("PERSISTENT").eq_ignore_ascii_case("YES")),
     );
-    for name in ["SIZE", "FORMAT", "FS"] {
+    for name in ["SIZE", "FORMAT", "FS", "SOURCE"] {
         if template.get(name).is_some() {
             image.set(name, template.take(name));
         }
