@@ -20,8 +20,8 @@ backup:
   repository: s3:https://s3.example.org/opennebula
   existingSecret: backup
   existingSecretKeys: {accessKeyId: access-key-id, secretAccessKey: secret-access-key}
-  # While the backups succeed, a restore loses at most five minutes of the database. It brings back no deleted image and no disk of a
-  # guest: take snapshots of the shared volume for the images, and see docs/guest-backups.md.
+  # While the backups succeed, a restore loses at most five minutes of the database. It brings back nothing of a datastore that
+  # the hosts share: take snapshots of that storage for its images, and see docs/guest-backups.md.
   schedule: "*/5 * * * *"
 # Traefik ends uploads after 60 s, unless you raise its readTimeout: see docs/uploads.md.
 ingress:

@@ -484,16 +484,26 @@ uploads:
 
 # @section Backups
 
-# Scheduled backups of the database, the credentials and the configuration with restic. See docs/backups.md.
+# Scheduled backups of the database, the credentials, the configuration and the images with restic. See docs/backups.md.
 backup:
-  # s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH, rest:https://HOST/, or /backup with the volume below. Empty: no backups.
+  # s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH, rest:https://HOST/, or /backup with the volume below. Empty: inCluster.
   # @schema {"pattern": "^(/backup(/.*)?|s3:.+|gs:.+|azure:.+|sftp:.+|rest:.+)?$"}
   repository: ""
   # Volume for a repository at /backup, in pod syntax: {persistentVolumeClaim: {claimName: …}} or {nfs: {server: …, path: …}}.
   # @schema object
   volume: {}
-  # Your own Secret with the repository's password. Empty: the Job creates the Secret <fullname>-backup. Keep a copy of the password
-  # outside of the cluster: backups cannot be decrypted without it.
+  # The claim <fullname>-local-backup, which has the backups while there is no repository.
+  inCluster:
+    # false: no backups without a repository.
+    enabled: true
+    # Empty: that of the volume with the datastores.
+    # @schema optionalQuantity
+    size: ""
+    # Empty: that of the volume with the datastores. Required if that volume is a claim of your own, or has no provisioner.
+    # @schema storageClass
+    storageClass: ""
+  # Your own Secret with the repository's password, which a repository outside of the cluster requires. Keep a copy of the password
+  # there too: backups cannot be decrypted without it. Empty: the Job generates one.
   # @schema secretName
   existingSecret: ""
   # Names of the keys in this Secret.
@@ -517,7 +527,9 @@ backup:
   # Retention policy: counts for last, hourly, daily, weekly, monthly and yearly. Every backup is kept for 3 days, a manual one for 90.
   # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(, *(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}
   keep: daily=7,weekly=5,monthly=12
-  # Also back up datastores (images) or vms (logs and files of virtual machines).
+  # Back up the images, and the disks of stopped and undeployed guests, that exist only on the front-end's own volumes.
+  disks: true
+  # Also back up datastores (all of that folder, also storage that hosts share) or vms (logs and files of virtual machines).
   # @schema strings
   include: []
   # CronJob that test-restores the latest backup into a temporary database in its own pod. Alerts report failed drills.
@@ -534,7 +546,7 @@ backup:
         cpu: 100m
         memory: 512Mi
 
-# Restores a backup: see docs/restore.md. Requires backup.existingSecret. A restore runs once, so these values can stay.
+# Restores a backup: see docs/restore.md. A restore runs once, so these values can stay.
 restore:
   # latest, an id of `onepod backup list`, or a time such as "2026-12-24 18:00". Empty: no restore.
   # @schema {"type": ["string", "integer"]}

@@ -30,7 +30,7 @@
     - {from: [FrontEnd], to: [Website6], tcp: [443]} # marketplaces, S3
     - {from: [SecretsJob, Preflight, Verify], to: [ApiServer], tcp: [443, 6443, 8443, 16443]} # they have Roles; the API's Service, and the usual ports behind it
     - {from: [SecretsJob, Preflight], to: [NameServer], tcp: [53], udp: [53]} # the API may be given by name
-    - {from: [Trial], to: [NameServer], tcp: [53], udp: [53]} # services resolve names at their start
+    - {from: [Trial, Drill], to: [NameServer], tcp: [53], udp: [53]} # services resolve names at their start
     - {from: [Preflight], to: [Preflight], tcp: [3306]} # the trial pods of earlier images have the Job's labels
     - {from: [Verify], to: [FrontEnd], tcp: [2634]} # it may use every port for clients
     - {from: [Verify], to: [NameServer], tcp: [53], udp: [53]} # DNS names of the Services
@@ -371,6 +371,7 @@
 
 - title: A rehearsal without backups
   values:
+    backup: {inCluster: {enabled: false}}
     upgrade: {rehearse: true}
   passes:
     - {from: [Drill], to: [Database], tcp: [3306]} # takes a dump
@@ -458,10 +459,10 @@
     global: {openshift: {enabled: true}}
   passes:
     # the name servers of OpenShift listen on 5353, behind their Service's 53
-    - {from: [FrontEnd, SecretsJob, Verify, Preflight, Trial], to: [NameServer], tcp: [5353, 53], udp: [5353, 53]}
+    - {from: [FrontEnd, SecretsJob, Verify, Preflight, Trial, Drill], to: [NameServer], tcp: [5353, 53], udp: [5353, 53]}
   refused:
     - {from: [FrontEnd, SecretsJob, Verify], to: [NameServer], udp: [5354]} # DNS only
-    - {from: [Preflight, Trial], to: [NameServer], udp: [54]} # only the ports of name servers
+    - {from: [Preflight, Trial, Drill], to: [NameServer], udp: [54]} # only the ports of name servers
     - {from: [Database], to: [NameServer], udp: [5353]} # the database resolves no names
 
 - title: Without policies

@@ -1,13 +1,57 @@
 {{/* Backups: their Secret, variables and mounts, for the front-end and for the Job that restores its Secrets. */}}
 
-{{/* Not empty if backups are configured. */}}
+{{/*
+Gives a release without a repository the chart's own claim for its backups. That is left out where the front-end's claim shows that nothing
+would provision another one, because the pod would then wait for ever, and where its password would need the release's only Role.
+*/}}
+{{- define "opennebula.backup.useOwnClaim" -}}
+{{- $persistence := .Values.persistence -}}
+{{- $isChosen := or (include "opennebula.backup.enabled" .) .Values.backup.volume (not .Values.backup.inCluster.enabled) -}}
+{{- $class := $persistence.storageClass | default (.Values.global | default dict).storageClass | default "" -}}
+{{- $isStatic := or $persistence.existingClaim $persistence.shared.existingClaim (eq $class "-") (include "opennebula.installed.hasStaticClaim" .) -}}
+{{- $getsPassword := or .Values.backup.existingSecret .Values.jobs.rbac (include "opennebula.generatedSecrets" .) -}}
+{{- if and $persistence.enabled (not $isChosen) $getsPassword (or (not $isStatic) .Values.backup.inCluster.storageClass) -}}
+{{- $_ := set .Values.backup "repository" (include "opennebula.backup.ownPath" .) -}}
+{{- $_ = set .Values.backup "volume" (dict "persistentVolumeClaim" (dict "claimName" (include "opennebula.backup.claimName" .))) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* By this repository, onepod knows that the backups are in the same cluster. */}}
+{{- define "opennebula.backup.ownPath" -}}
+/backup/in-cluster
+{{- end -}}
+
+{{/* The chart's own claim for backups, and the Secret with their password. */}}
+{{- define "opennebula.backup.claimName" -}}
+{{ include "opennebula.fullname" . }}-local-backup
+{{- end -}}
+
+{{/* Not empty if the backups go to the chart's own claim. */}}
+{{- define "opennebula.backup.isInCluster" -}}
+{{- if eq .Values.backup.repository (include "opennebula.backup.ownPath" .) }}yes{{ end -}}
+{{- end -}}
+
+{{/* Not empty if the repository outlives the cluster, so that the cluster must not have the only copy of its password. */}}
+{{- define "opennebula.backup.isRemote" -}}
+{{- $isVolume := and (hasPrefix "/" .Values.backup.repository) (not .Values.backup.volume.nfs) -}}
+{{- if and (include "opennebula.backup.enabled" .) (not $isVolume) }}yes{{ end -}}
+{{- end -}}
+
+{{/* Not empty if a rehearsal takes the last backup. The chart's own claim may not exist yet, and a dump is newer than a nightly backup. */}}
+{{- define "opennebula.backup.isRehearsed" -}}
+{{- if not (include "opennebula.backup.isInCluster" .) }}{{ include "opennebula.backup.enabled" . }}{{ end -}}
+{{- end -}}
+
+{{/* Not empty if the front-end makes backups. */}}
 {{- define "opennebula.backup.enabled" -}}
 {{- if or .Values.backup.repository .Values.backup.existingSecretKeys.repository }}yes{{ end -}}
 {{- end -}}
 
 {{/* The Secret with the repository's password and credentials. */}}
 {{- define "opennebula.backup.secretName" -}}
-{{- .Values.backup.existingSecret | default (printf "%s-backup" (include "opennebula.fullname" .)) -}}
+{{- $generated := printf "%s-backup" (include "opennebula.fullname" .) -}}
+{{- if include "opennebula.backup.isInCluster" . }}{{ $generated = include "opennebula.backup.claimName" . }}{{ end -}}
+{{- .Values.backup.existingSecret | default $generated -}}
 {{- end -}}
 
 {{/* Files below /run/secrets/backup, as YAML: list of {secret, key, path}. */}}
@@ -66,7 +110,7 @@ The kubelet supplies the namespace, because tools such as Velero and Kustomize m
   readOnly: true
 {{- if .Values.backup.volume }}
 - name: backup
-  mountPath: /backup
+  mountPath: {{ if include "opennebula.backup.isInCluster" . }}{{ .Values.backup.repository }}{{ else }}/backup{{ end }}
 {{- end }}
 {{- end -}}
 

@@ -63,7 +63,10 @@ backup.repository and backup.existingSecretKeys.repository are both set. Remove 
 backup.repository contains a password in clear text. Put the address into the Secret and name its key in backup.existingSecretKeys.repository.
 {{- end }}
 {{- $generated := dict "root" $ "kind" "Secret" "name" (include "opennebula.backup.secretName" $) }}
-{{- if and $.Values.restore.snapshot (not .existingSecret) (include "opennebula.installed.isVisible" $) (not (include "opennebula.installed.has" $generated)) }}
+{{- $hasNoPassword := and (not .existingSecret) (include "opennebula.installed.isVisible" $) (not (include "opennebula.installed.has" $generated)) }}
+{{- if and $hasNoPassword (include "opennebula.backup.isRemote" $) (not $.Values.restore.snapshot) }}
+backup.existingSecret is empty, but the repository is outside of the cluster: a generated password would be lost together with the cloud. Put a password into a Secret, keep a copy elsewhere, and name that Secret here: docs/backups.md#set-up
+{{- else if and $hasNoPassword $.Values.restore.snapshot }}
 restore.snapshot is {{ quote $.Values.restore.snapshot }}, but backup.existingSecret is empty and there is no Secret {{ $generated.name }}: a backup can only be read with the password of its repository. Put it into a Secret and name that here.
 {{- end }}
 {{- end }}

@@ -11,6 +11,7 @@ values.yaml, under "cleared": lists, maps and optional keys of a Secret, which n
 {{- $file := .Files.Get "files/defaults.json" | fromJson -}}
 {{- include "opennebula.fill" (dict "values" .Values "defaults" $file.values "cleared" $file.cleared "path" "") -}}
 {{- include "opennebula.respell" . -}}
+{{- include "opennebula.backup.useOwnClaim" . -}}
 {{- if eq .Values.move.phase "import" }}{{ $_ := set .Values.maintenance "enabled" true }}{{ end -}}
 {{- if .Values.move.phase }}{{ $_ := set .Values.networkPolicy "clients" (list (dict "podSelector" dict)) }}{{ end -}}
 {{- end -}}

@@ -5,6 +5,7 @@ reach them. Call with a dict: root, name, annotations.
 {{- define "opennebula.drill.networkPolicy" }}
 {{- $name := .name }}
 {{- $annotations := .annotations }}
+{{- $hasBackups := include (ternary "opennebula.backup.isRehearsed" "opennebula.backup.enabled" (eq .name "rehearsal")) .root }}
 {{- with .root }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -17,7 +18,7 @@ spec:
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}
-    {{- if not (include "opennebula.backup.enabled" .) }}
+    {{- if not $hasBackups }}
     {{- include "opennebula.egress.database" . | nindent 4 }}
     {{- else }}
     {{- /* 443 is the port of the services that give a pod its identity. */}}
@@ -46,7 +47,7 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- with .root -}}
 {{- $oneKey := include "opennebula.oneKey" . | fromYaml -}}
 {{- $image := .Values.backup.drill.databaseImage -}}
-{{- $hasBackups := include "opennebula.backup.enabled" . -}}
+{{- $hasBackups := include (ternary "opennebula.backup.isRehearsed" "opennebula.backup.enabled" (not (empty $isHook))) . -}}
 {{- $volume := and (not $hasBackups) .Values.persistence.enabled -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- $access := and $hasBackups (include "opennebula.repository.access" . | fromYaml) -}}

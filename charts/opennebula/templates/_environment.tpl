@@ -47,6 +47,9 @@ ONEPOD_ENABLE: oneks
 {{- with .Values.backup }}
 ONEPOD_BACKUP_SCHEDULE: {{ .schedule | quote }}
 ONEPOD_BACKUP_KEEP: {{ .keep | quote }}
+{{- if not .disks }}
+ONEPOD_BACKUP_DISKS: "no"
+{{- end }}
 {{- with .include }}
 ONEPOD_BACKUP_INCLUDE: {{ join "," . | quote }}
 {{- end }}

@@ -22,6 +22,14 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 {{- if lookup "v1" "Secret" .Release.Namespace "" }}true{{ end -}}
 {{- end -}}
 
+{{/* Not empty if the front-end's claim is bound to a volume that no provisioner has made, and there is no claim for backups. */}}
+{{- define "opennebula.installed.hasStaticClaim" -}}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "opennebula.claimName" .) -}}
+{{- if and (dig "spec" "volumeName" "" $claim) (not (dig "metadata" "annotations" "volume.kubernetes.io/storage-provisioner" "" $claim)) -}}
+{{- if not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "opennebula.backup.claimName" .)) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Not empty if it is certain that no doubtful value (_findings.tpl) is installed: nothing is, or the installed chart has found none. */}}
 {{- define "opennebula.installed.hasNoDoubts" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "opennebula.fullname" .) -}}

@@ -57,7 +57,7 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- $keys := .Values.mariadbOperator.existingSecretKeys -}}
 {{- $_ := set $generated (include "opennebula.mariadbOperator.name" .) (dict $keys.password "password" $keys.rootPassword "password") -}}
 {{- end -}}
-{{- if and (include "opennebula.backup.enabled" .) (not .Values.backup.existingSecret) -}}
+{{- if and (include "opennebula.backup.enabled" .) (not .Values.backup.existingSecret) (not (include "opennebula.backup.isRemote" .)) -}}
 {{- $_ := set $generated (include "opennebula.backup.secretName" .) (dict .Values.backup.existingSecretKeys.password "password") -}}
 {{- end -}}
 {{- with $generated }}{{ toYaml . }}{{ end -}}
@@ -69,6 +69,7 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- range $secret, $_ := include "opennebula.generatedSecrets" . | fromYaml }} {{ $secret }}=pods/{{ include "opennebula.fullname" $ }}-0
 {{- $isOwn := eq $secret (include "opennebula.secretName" $) -}}
 {{- if and $isOwn (not $.Values.persistence.existingClaim) }} {{ $secret }}=persistentvolumeclaims/{{ include "opennebula.claimName" $ }}{{ end -}}
+{{- if eq $secret (include "opennebula.backup.claimName" $) }} {{ $secret }}=persistentvolumeclaims/{{ $secret }}{{ end -}}
 {{- /* No data depends on a certificate. */ -}}
 {{- $hasPasswords := and (eq $secret $database) (not $.Values.mariadb.auth.existingSecret) -}}
 {{- if and $.Values.mariadb.enabled (or $isOwn $hasPasswords) }} {{ $secret }}=persistentvolumeclaims/{{ $database }}-data{{ end -}}

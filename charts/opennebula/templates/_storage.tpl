@@ -43,6 +43,14 @@ datastores vms oneform oneks backups
 {{- if and .shared.enabled (not .shared.existingClaim) }}
 {{- $claims = append $claims (dict "name" (include "opennebula.sharedClaimName" $) "accessModes" (list "ReadWriteMany") "size" (toString .shared.size) "storageClass" .shared.storageClass) }}
 {{- end }}
+{{- if include "opennebula.backup.isInCluster" $ }}
+{{- /* It is like the volume with the datastores, which the same pods mount. */}}
+{{- $like := ternary .shared . .shared.enabled }}
+{{- $isOfSeveral := or .shared.enabled (has "ReadWriteMany" (include "opennebula.accessModes" $ | fromYamlArray)) (include "opennebula.hasStandby" $) }}
+{{- $own := $.Values.backup.inCluster }}
+{{- $backup := dict "name" (include "opennebula.backup.claimName" $) "accessModes" (list (ternary "ReadWriteMany" "ReadWriteOnce" (not (empty $isOfSeveral)))) }}
+{{- $claims = append $claims (merge $backup (dict "size" (toString ($own.size | default $like.size)) "storageClass" ($own.storageClass | default $like.storageClass))) }}
+{{- end }}
 {{- toJson $claims }}
 {{- end }}
 {{- end -}}

@@ -10,7 +10,7 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- include "opennebula.drill.networkPolicy" (dict "root" . "name" "rehearsal" "annotations" $hook) }}
 ---
-{{- if and .Values.mariadb.enabled (dig "networkPolicy" "enabled" true .Values.mariadb) (not (include "opennebula.backup.enabled" .)) }}
+{{- if and .Values.mariadb.enabled (dig "networkPolicy" "enabled" true .Values.mariadb) (not (include "opennebula.backup.isRehearsed" .)) }}
 # The database accepts the rehearsal too, whose own policy has the port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -40,6 +40,6 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     {{- $arguments := list "drill" "--rehearsal" }}
-    {{- if not (include "opennebula.backup.enabled" .) }}{{ $arguments = append $arguments "--from=/import" }}{{ end }}
+    {{- if not (include "opennebula.backup.isRehearsed" .) }}{{ $arguments = append $arguments "--from=/import" }}{{ end }}
     {{- include "opennebula.drill.pod" (dict "root" . "arguments" $arguments "config" $config "rehearsal" true) | nindent 4 }}
 {{- end }}

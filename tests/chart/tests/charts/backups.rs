@@ -3,7 +3,8 @@
 use chart_tests::object::{Object, items};
 use serde_json::{Value, json};
 
-use crate::{find, front_end, named, of_kind, render, settings};
+use crate::api_server::refusals;
+use crate::{find, front_end, named, of_kind, render, settings, try_find};
 
 /// Values with a repository in S3 and a request to restore, and these.
 fn values(more: &Value) -> Value {
@@ -176,10 +177,10 @@ fn a_request_is_checked_although_all_secrets_are_the_users() {
 fn a_restore_uses_the_generated_password_if_the_release_has_one() {
     let values = values(&json!({"backup": {"repository": "s3:https://s3.example.org/one"}}));
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "opennebula-backup"}});
-    for refusal in crate::api_server::refusals(&[secret], &values) {
+    for refusal in refusals(&[secret], &values) {
         assert_eq!(refusal, None);
     }
-    for refusal in crate::api_server::refusals(&[], &values) {
+    for refusal in refusals(&[], &values) {
         assert!(refusal.unwrap().contains("there is no Secret opennebula-backup"));
     }
     // Argo CD does not show the Secret to the chart.
@@ -188,4 +189,56 @@ fn a_restore_uses_the_generated_password_if_the_release_has_one() {
             .to_string()
             .contains("opennebula-backup")
     );
+}
+
+#[test]
+fn a_release_has_a_claim_for_backups_unless_its_pod_would_wait_for_it() {
+    let own_secrets = json!({
+        "jobs": {"rbac": false},
+        "opennebula": {"existingSecret": "mine"},
+        "mariadb": {"auth": {"existingSecret": "mine"}, "tls": {"enabled": false}},
+    });
+    let own_claim = json!({"existingClaim": "mine"});
+    for (values, expected) in [
+        (json!({}), true),
+        (json!({"jobs": {"rbac": false}}), true),
+        (own_secrets, false),
+        (json!({"backup": {"inCluster": {"enabled": false}}}), false),
+        (
+            json!({"backup": {"repository": "s3:x", "existingSecret": "mine"}}),
+            false,
+        ),
+        (json!({"persistence": {"enabled": false}}), false),
+        (json!({"persistence": {"storageClass": "-"}}), false),
+        (json!({"persistence": own_claim}), false),
+        (
+            json!({"persistence": own_claim, "backup": {"inCluster": {"storageClass": "slow"}}}),
+            true,
+        ),
+    ] {
+        let objects = render(&values);
+        let claim = try_find(&objects, "PersistentVolumeClaim", "opennebula-local-backup");
+        assert_eq!(claim.is_some(), expected, "{values}");
+    }
+}
+
+#[test]
+fn a_rehearsal_does_not_wait_for_the_claim_that_its_upgrade_creates() {
+    let objects = render(&json!({"upgrade": {"rehearse": true}}));
+    let pod = find(&objects, "Job", "opennebula-rehearsal").at("/spec/template");
+    assert!(!pod.to_string().contains("opennebula-local-backup"), "{pod}");
+}
+
+#[test]
+fn a_remote_repository_gets_no_password_that_is_lost_with_the_cluster() {
+    let secret = |name: &str| json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}});
+    let values = json!({"backup": {"repository": "s3:https://s3.example.org/one"}});
+    for (installed, is_refused) in [("other", true), ("opennebula-backup", false)] {
+        for refusal in refusals(&[secret(installed)], &values) {
+            let has_advice = refusal
+                .as_ref()
+                .map(|text| text.contains("backup.existingSecret is empty"));
+            assert_eq!(has_advice, is_refused.then_some(true), "{installed}: {refusal:?}");
+        }
+    }
 }

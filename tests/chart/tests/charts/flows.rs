@@ -361,6 +361,7 @@ fn the_policy_of_the_job_exists_when_the_job_runs() {
     let no_job = render(&json!({
         "opennebula": {"existingSecret": "mine"},
         "mariadb": {"auth": {"existingSecret": "mine-too"}, "tls": {"existingSecret": "mine-too"}},
+        "backup": {"existingSecret": "mine"},
     }));
     assert!(try_find(&no_job, "NetworkPolicy", "opennebula-secrets").is_none());
     assert!(try_find(&no_job, "NetworkPolicy", "opennebula").is_some());

@@ -16,7 +16,7 @@ fn the_interfaces_of_the_releases_are_whole() {
     let variants = [
         json!({}),
         everything(),
-        json!({"backup": {"repository": "s3:x"}, "upgrade": {"rehearse": true}}),
+        json!({"backup": {"repository": "/backup", "volume": {"emptyDir": {}}}, "upgrade": {"rehearse": true}}),
     ];
     let objects: Vec<String> = variants
         .iter()

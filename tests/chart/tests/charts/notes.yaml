@@ -53,9 +53,12 @@ a release with gRPC:
   contains: [OpenNebula 7.2.0 is starting, "opennebula-api.default.svc:2633/RPC2 inside the cluster, and gRPC on port 2634"]
 node ports for hypervisors:
   values: {service: {hypervisors: {type: NodePort}}}
-  contains: ["port 30124 (TCP and UDP), 30022 (ssh), 30030 (OneGate).", "hypervisors.md\n\nAfter"]
+  contains: ["port 30124 (TCP and UDP), 30022 (ssh), 30030 (OneGate).", "hypervisors.md\n\nBackups go to"]
+no backups:
+  values: {backup: {inCluster: {enabled: false}}}
+  contains: ["This release makes no backups"]
 backups:
-  values: {backup: {repository: "s3:https://s3.example.org/one"}}
+  values: {backup: {repository: /backup, volume: {persistentVolumeClaim: {claimName: mine}}}}
   contains: ["hypervisors.md\n\nKeep a copy"]
 two front-ends with one database server:
   values: {replicas: 2, persistence: {shared: {enabled: true}}}

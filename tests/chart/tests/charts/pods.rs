@@ -24,8 +24,8 @@ static PODS: LazyLock<Vec<Object>> = LazyLock::new(|| {
 
 #[test]
 fn every_pod_passes_the_restricted_standard() {
-    // Front-end, database, four Jobs and test; the API proxy with everything; no database with an external one.
-    assert_eq!(PODS.len(), 7 + 8 + 6 + 7 + 7);
+    // Front-end, database, four Jobs, drill and test; the API proxy with everything; no database with an external one.
+    assert_eq!(PODS.len(), 8 + 9 + 7 + 8 + 8);
     for object in &*PODS {
         assert_eq!(
             violations(object.pod().unwrap()),
@@ -157,6 +157,7 @@ fn the_front_end_writes_only_to_its_volumes() {
         "/var/log/one",
         "/tmp",
         "/var/tmp",
+        "/backup/in-cluster",
     ];
     assert_eq!(writable.collect::<Vec<_>>(), expected);
 }

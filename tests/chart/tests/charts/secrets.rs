@@ -26,6 +26,7 @@ fn own() -> Value {
             "auth": {"existingSecret": "mine-too", "existingSecretKeys": {"password": "user", "rootPassword": "root"}},
             "tls": {"enabled": false},
         },
+        "backup": {"existingSecret": "mine"},
     })
 }
 
@@ -236,6 +237,8 @@ fn keys_of_existing_secrets_get_the_names_that_the_programs_read() {
         "SSH_PRIVATE_KEY_FILE",
         "DB_PASSWORD_FILE",
         "OPENNEBULA_INSTALLATION_NAME",
+        "ONEPOD_BACKUP_REPOSITORY",
+        "ONEPOD_BACKUP_PASSWORD_FILE",
     ];
     assert_eq!(variables.collect::<Vec<_>>(), expected);
     // The Job has nothing to create.
@@ -269,21 +272,22 @@ fn the_job_creates_missing_keys_with_minimal_rights() {
         "opennebula-mariadb/tls.crt=tls-certificate",
         "opennebula-mariadb/tls.key=tls-key",
     ];
+    let backup = ["opennebula-local-backup/password=password"];
     for (values, keys, secrets) in [
         (
             json!({}),
-            [&own[..], &database].concat(),
-            json!(["opennebula", "opennebula-mariadb"]),
+            [&own[..], &backup, &database].concat(),
+            json!(["opennebula", "opennebula-local-backup", "opennebula-mariadb"]),
         ),
         (
-            json!({"opennebula": {"existingSecret": "mine"}}),
+            json!({"opennebula": {"existingSecret": "mine"}, "backup": {"existingSecret": "mine"}}),
             database.to_vec(),
             json!(["opennebula-mariadb"]),
         ),
         (
             json!({"mariadb": {"auth": {"existingSecret": "mine"}, "tls": {"existingSecret": "mine"}}}),
-            own.to_vec(),
-            json!(["opennebula"]),
+            [&own[..], &backup].concat(),
+            json!(["opennebula", "opennebula-local-backup"]),
         ),
     ] {
         let objects = render(&values);

@@ -20,6 +20,7 @@ fn each_front_end_can_have_its_own_volume_beside_a_shared_one() {
         ["data-opennebula-0", "ReadWriteOnce", "2Gi"],
         ["data-opennebula-1", "ReadWriteOnce", "2Gi"],
         ["opennebula-shared", "ReadWriteMany", "100Gi"],
+        ["opennebula-local-backup", "ReadWriteMany", "100Gi"],
     ];
     assert_eq!(claims, expected);
 

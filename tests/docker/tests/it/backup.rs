@@ -45,7 +45,12 @@ fn a_new_cloud_needs_a_writable_repository(engine: &Engine) -> Result<()> {
         let settings = "-e ONEPOD_BACKUP_REPOSITORY=/backup -e ONEPOD_BACKUP_PASSWORD=long-enough-for-a-test";
         engine.refused(
             &format!("timeout 60 docker run --rm {mount} {settings} localhost/opennebula"),
-            &["ERROR", "backup: ", advice, "ONEPOD_BACKUP_REPOSITORY"],
+            &[
+                "ERROR",
+                "no backup can be made",
+                advice,
+                "ONEPOD_BACKUP_REPOSITORY",
+            ],
         )?;
     }
     Ok(())

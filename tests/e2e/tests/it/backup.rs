@@ -2,19 +2,22 @@
 
 use std::fs;
 use std::process::Command;
+use std::thread;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use serde_json::{Value, json};
+use support::opennebula::Value::{Bool, Int, Text};
 use support::process;
 use support::wait::GiveUp;
 
 use crate::apply::apply;
 use crate::cluster::{Cluster, READY_TIMEOUT, until};
+use crate::data;
 use crate::expect::expect_words;
 use crate::pod::expect_ready;
-use crate::release::{PASSWORD, Release, scenario};
+use crate::release::{FRONT_END, PASSWORD, Release, scenario};
 use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/restore.md");
@@ -29,6 +32,38 @@ const SERVER: &str = include_str!("backup_server.yaml");
 #[scenario]
 fn total_loss(release: &mut Release) -> Result<()> {
     with_server(release, lose_and_restore)
+}
+
+/// With the default values, the backups are on a volume of their own.
+#[scenario]
+fn loss_of_both_volumes(release: &mut Release) -> Result<()> {
+    release.step("an image and a backup", |release| {
+        release.install(&json!({}))?;
+        release.exec(&[
+            "sh",
+            "-ec",
+            &format!("mkdir -p datastores/1; echo marker >{IMAGE}"),
+        ])?;
+        let image = format!("NAME = kept TYPE = DATABLOCK SOURCE = {IMAGE} FORMAT = raw SIZE = 1");
+        release.call("one.image.allocate", &[Text(&image), Int(1), Bool(true)])?;
+        until("a ready image", READY_TIMEOUT, || {
+            expect_words(&release.call("one.image.info", &[Int(0)])?, &["<STATE>1<"])
+        })?;
+        release.exec(&["onepod", "backup", "now"])?;
+        expect_words(
+            &release.exec(&["onepod", "status"])?,
+            &["ago, to a volume in the same cluster"],
+        )
+    })?;
+    release.step("lose the volumes, and restore", |release| {
+        release.replace_pod(|release| {
+            data::lose(release, "opennebula-data", FRONT_END)?;
+            data::lose(release, "opennebula-mariadb-data", "opennebula-mariadb-0")?;
+            release.upgrade(&json!({"restore": {"snapshot": "latest"}}))
+        })?;
+        expect_words(&release.call("one.image.info", &[Int(0)])?, &[IMAGE])?;
+        expect_words(&release.exec(&["cat", IMAGE])?, &["marker"])
+    })
 }
 
 /// The commands of docs/restore.md, with two front-ends and shared datastores: a clone beside the original, a reinstallation without a
@@ -81,10 +116,9 @@ pub(crate) fn with_server(
 fn install_and_back_up(release: &mut Release, storage: &Storage) -> Result<()> {
     release.step("install with a host and a VM", |release| {
         release.cluster.create::<Secret>(storage.keys.clone())?;
-        release.install_with_vm(&storage.values)
-    })?;
-    release.step("a server for backups", |release| {
-        start_server(storage, &release.image()?)
+        install_with_server(release, storage, |release| {
+            release.install_with_vm(&storage.values)
+        })
     })?;
     release.step("a backup", |release| {
         release.exec(&["touch", IMAGE])?;
@@ -258,14 +292,37 @@ fn key() -> Result<(String, String)> {
     Ok((fs::read_to_string(path)?, public))
 }
 
-pub(crate) fn start_server(storage: &Storage, image: &str) -> Result<()> {
+/// Starts the server during an installation, whose first start waits for its repository.
+pub(crate) fn install_with_server<T>(
+    release: &mut Release,
+    storage: &Storage,
+    install: impl FnOnce(&mut Release) -> Result<T>,
+) -> Result<T> {
+    let cluster = release.cluster.clone();
+    thread::scope(|scope| {
+        let server = scope.spawn(|| start_server(storage, &cluster));
+        let installed = install(release);
+        server
+            .join()
+            .map_err(|_| anyhow!("the start of the server has panicked"))?
+            .and(installed)
+    })
+}
+
+/// The server has the image of the front-end in the namespace `of_release`.
+pub(crate) fn start_server(storage: &Storage, of_release: &Cluster) -> Result<()> {
+    let pod = until("a front-end", READY_TIMEOUT, || of_release.get::<Pod>(FRONT_END))?;
+    let image = pod
+        .spec
+        .and_then(|spec| spec.containers.into_iter().next()?.image);
+    let image = image.context("the pod has no image")?;
     let cluster = &storage.server;
     cluster.create_namespace()?;
     cluster.create::<Secret>(json!({
         "metadata": {"name": "keys"},
         "stringData": {"authorized": storage.authorized, "host": key()?.0},
     }))?;
-    apply(cluster, &SERVER.replace("IMAGE", image))?;
+    apply(cluster, &SERVER.replace("IMAGE", &image))?;
     let ready = || expect_ready(cluster.get("backup")?).map(drop);
     until("the server for backups", READY_TIMEOUT, ready)
 }

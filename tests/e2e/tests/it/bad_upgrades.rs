@@ -20,7 +20,7 @@ use table::Length;
 
 /// The port of the API's Service on every node.
 const API: u16 = 30736;
-const NO_BACKUPS: [&str; 2] = ["Warning:", "switches the backups off"];
+const NO_BACKUPS: [&str; 2] = ["Warning:", "moves the backups to a volume in the same cluster"];
 const LOGO: &str = "/usr/lib/one/fireedge/dist/client/assets/images/logos/mine.png";
 
 /// One case of each kind.

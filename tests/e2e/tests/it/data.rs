@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
 
 use crate::cases::Notes;
+use crate::cluster::{READY_TIMEOUT, until};
 use crate::release::{Release, merge};
 use crate::writer::{Writer, Writes};
 
@@ -74,6 +75,19 @@ pub(crate) fn check(release: &Release) -> Result<()> {
 
 pub(crate) fn has_volume(release: &Release) -> bool {
     release.values["persistence"]["enabled"] != false
+}
+
+/// Deletes a claim, and the pod that would keep it.
+pub(crate) fn lose(release: &Release, claim: &str, pod: &str) -> Result<()> {
+    release.cluster.delete::<PersistentVolumeClaim>(claim)?;
+    release.cluster.delete::<Pod>(pod)?;
+    until("the end of the claim", READY_TIMEOUT, || {
+        ensure!(
+            release.cluster.find::<PersistentVolumeClaim>(claim)?.is_none(),
+            "it exists"
+        );
+        Ok(())
+    })
 }
 
 /// A small claim of the default class.

@@ -18,7 +18,8 @@ use crate::expect::expect_words;
 use crate::release::{DUMMY, FRONT_END, HEALTH_PORT, Release, scenario};
 
 /// What the chart's Job creates. The search for leaks would prove nothing without them.
-const GENERATED: [&str; 9] = [
+const GENERATED: [&str; 10] = [
+    "opennebula-local-backup/password",
     "opennebula-mariadb/password",
     "opennebula-mariadb/root-password",
     "opennebula-mariadb/tls.crt",

@@ -1,6 +1,9 @@
 {{- /* Renders the chart for each entry of cases.json, in a context of its own. The first entry has the installed values. */ -}}
 {{- $installed := list -}}
-{{- $defaults := toJson .Values -}}
+{{- /* The chart has already chosen its own claim for the backups, which each case decides anew. */ -}}
+{{- $defaults := merge (dict "backup" (omit .Values.backup "repository" "volume")) (omit .Values "backup") -}}
+{{- $_ := set (set $defaults.backup "repository" "") "volume" dict -}}
+{{- $defaults = toJson $defaults -}}
 {{- range $index, $case := .Files.Get "cases.json" | fromJsonArray }}
 {{- $values := mergeOverwrite (fromJson $defaults) $case }}
 {{- $_ := set $values.mariadb "global" (mergeOverwrite $values.mariadb.global $values.global) }}
@@ -12,6 +15,7 @@
 {{- /* The checks change no workload, and are skipped too. */}}
 {{- $_ = set $root "findings" (dict "warnings" list) }}
 {{- include "opennebula.respell" $root }}
+{{- include "opennebula.backup.useOwnClaim" $root }}
 {{- include "opennebula.workload.load" $root }}
 {{- $rendered := dict "workload" $root.workload "generated" (include "opennebula.generatedSecrets" $root | fromYaml) }}
 {{- if deepEqual $rendered $installed }}

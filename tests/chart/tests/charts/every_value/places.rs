@@ -38,7 +38,10 @@ pub(super) fn losses(installed: &Rendered, new: &Rendered) -> Vec<String> {
         if secret.is_some_and(|secret| secret.at("/data")[&key.name].is_null()) {
             continue;
         }
-        let has_moved = old_keys.get(&variable).is_some_and(|old| *old != key);
+        // The former repository's password stays in its Secret.
+        let is_of_other_repository = variable == "ONEPOD_BACKUP_PASSWORD_FILE"
+            && setting(installed, "ONEPOD_BACKUP_REPOSITORY") != setting(new, "ONEPOD_BACKUP_REPOSITORY");
+        let has_moved = !is_of_other_repository && old_keys.get(&variable).is_some_and(|old| *old != key);
         // A key that the user supplies is a rotation (docs/credentials.md), except for the one that encrypts the database.
         // Only an unused cloud can become a slave, as tests/faults shows, and it takes its master's key.
         let joins = setting(new, "ONEPOD_ZONE_ROLE") == Some("slave");

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::cloud::TIMEOUT;
 use super::{Hosts, start_hosts};
-use crate::backup::{Storage, start_server, with_server};
+use crate::backup::{Storage, install_with_server, with_server};
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
 use crate::release::{Release, scenario};
@@ -163,8 +163,7 @@ fn install_and_back_up<'a>(release: &mut Release, hosts: &'a Hosts, storage: &St
     release.cluster.create::<Secret>(storage.keys.clone())?;
     release.values = storage.values.clone();
     release.values["backup"]["include"] = json!(["datastores"]);
-    let guests = install(release, hosts)?;
-    start_server(storage, &release.image()?)?;
+    let guests = install_with_server(release, storage, |release| install(release, hosts))?;
     release.exec(&["onepod", "backup", "now"])?;
     Ok(guests)
 }

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use rand::prelude::*;
 use serde_json::{Value, json};
 use support::random::word;
@@ -12,6 +11,7 @@ use support::random::word;
 use super::cloud::{self, Cloud, State, Storage, TENANTS, TIMEOUT};
 use super::{seed, setup, start_hosts};
 use crate::cluster::until;
+use crate::data;
 use crate::expect::{expect_failure, expect_words};
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::Shell;
@@ -151,12 +151,7 @@ pub(super) fn restore(release: &mut Release, incident: Incident) -> Result<()> {
     };
     release.replace_pod(|release| {
         for (claim, pod) in lost.iter().rev() {
-            release.cluster.delete::<PersistentVolumeClaim>(claim)?;
-            release.cluster.delete::<Pod>(pod)?;
-            until("the end of the claim", TIMEOUT, || {
-                ensure!(release.cluster.find::<PersistentVolumeClaim>(claim)?.is_none());
-                Ok(())
-            })?;
+            data::lose(release, claim, pod)?;
         }
         release.upgrade(&json!({"restore": {"snapshot": "latest", "overwrite": overwrite, "token": word(8)}}))
     })

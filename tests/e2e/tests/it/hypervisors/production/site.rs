@@ -4,19 +4,18 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::{Pod, Secret, Service};
+use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::{Secret, Service};
 use serde_json::{Value, json};
 use support::certificates::Authority;
 
 use super::guests::poll;
 use crate::backup::{self, Storage};
-use crate::cluster::{READY_TIMEOUT, until};
 use crate::external_database::{self, SERVER};
 use crate::hypervisors::{Host, Hosts, address, disks, node, shared_folder};
 use crate::nodes::create_volume;
 use crate::nodes::failure::Nodes;
-use crate::release::{FRONT_END, Release, merge};
+use crate::release::{Release, merge};
 use crate::shell::Shell;
 
 const EXAMPLE: &str = include_str!("../../../../../../examples/production.yaml");
@@ -157,11 +156,7 @@ impl<'a> Site<'a> {
         release
             .cluster
             .patch_status::<Service>("opennebula-hypervisors", &balancer)?;
-        let pod = until("a pod", READY_TIMEOUT, || release.cluster.get::<Pod>(FRONT_END))?;
-        let image = pod
-            .spec
-            .and_then(|spec| spec.containers.into_iter().next()?.image);
-        backup::start_server(self.backups, &image.context("the pod has no image")?)?;
+        backup::start_server(self.backups, &release.cluster)?;
         release.wait_ready()?;
         release.learn_secrets();
         Ok(())
