@@ -13,11 +13,12 @@ replace() {
   return 1
 }
 
-# Before a boot. The vendor's script does the same for the TPM.
+# Before a boot. The vendor's script does the same for the TPM. The host's file is the newer one if the guest has run without `follow`, as
+# after a rollback.
 restore_variables() {
   local folder=$1 domain=$2 copy
   for copy in "$folder/nvram/${domain}_VARS".{fd,qcow2}; do
-    [ ! -e "$copy" ] || replace "$copy" "$NVRAM/${copy##*/}" || return
+    [[ ! $copy -nt $NVRAM/${copy##*/} ]] || replace "$copy" "$NVRAM/${copy##*/}" || return
   done
 }
 
