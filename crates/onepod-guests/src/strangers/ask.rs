@@ -126,15 +126,35 @@ async fn skip(evidence: Evidence, front_end: FrontEnd<'_>) -> Result<(), BoxErro
 
 impl Own {
     fn judge_guest(&self, guest: &Guest) -> Option<Finding> {
-        let id = guest.id;
         let has_disks = guest
             .folder
             .as_ref()
             .is_some_and(|folder| !folder.files.is_empty());
         // A guest that has never booted has written nothing.
         let created = guest.created.filter(|_| guest.is_running || has_disks)?;
+        let data = Data::Guest {
+            datastore: guest.datastore,
+            is_running: guest.is_running,
+        };
+        self.judge(guest.id, data, |vm| vm.created != Some(created))
+    }
+
+    /// A volume does not say whose it is. It is a stranger's if it was there before the first deployment of the VM with its id.
+    fn judge_volume(&self, name: &str, census: &Census) -> Option<Finding> {
+        let was_foreign = || {
+            let mut findings = census.findings();
+            findings.any(|finding| finding.kind == Foreign && finding.is_volume(name))
+        };
+        let data = Data::Volume(name.to_owned());
+        self.judge(volumes::vm_id(name)?, data, |vm| {
+            vm.deployed.is_none() || was_foreign()
+        })
+    }
+
+    /// `None` if the data is a living VM's. `is_anothers` gets the VM that has this id.
+    fn judge(&self, id: i32, data: Data, is_anothers: impl Fn(&Guest) -> bool) -> Option<Finding> {
         let kind = match self.vms.get(&id) {
-            Some(vm) if vm.created != Some(created) => Foreign,
+            Some(vm) if is_anothers(vm) => Foreign,
             // Also one whose XML is damaged.
             _ if self.were_live.contains(&id) || self.are_live.contains(&id) => return None,
             Some(_) => Terminated,
@@ -144,31 +164,7 @@ impl Own {
             id,
             kind,
             has_namesake: self.are_live.contains(&id),
-            data: Data::Guest {
-                datastore: guest.datastore,
-                is_running: guest.is_running,
-            },
-        })
-    }
-
-    /// A volume does not say whose it is. It is a stranger's if it was there before the first deployment of the VM with its id.
-    fn judge_volume(&self, name: &str, census: &Census) -> Option<Finding> {
-        let id = volumes::vm_id(name)?;
-        let was_foreign = || {
-            let mut findings = census.findings();
-            findings.any(|finding| finding.kind == Foreign && finding.is_volume(name))
-        };
-        let kind = match self.vms.get(&id) {
-            Some(vm) if vm.deployed.is_none() || was_foreign() => Foreign,
-            _ if self.were_live.contains(&id) || self.are_live.contains(&id) => return None,
-            Some(_) => Terminated,
-            None => Foreign,
-        };
-        Some(Finding {
-            id,
-            kind,
-            has_namesake: self.are_live.contains(&id),
-            data: Data::Volume(name.to_owned()),
+            data,
         })
     }
 }
