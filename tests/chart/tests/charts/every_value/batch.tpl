@@ -1,6 +1,6 @@
 {{- /* Renders the chart for each entry of cases.json, in a context of its own. The first entry has the installed values. */ -}}
 {{- $installed := list -}}
-{{- /* The chart has already chosen its own claim for the backups, which each case decides anew. */ -}}
+{{- /* The chart has already chosen its own claim for the backups, but each case must choose again. */ -}}
 {{- $defaults := merge (dict "backup" (omit .Values.backup "repository" "volume")) (omit .Values "backup") -}}
 {{- $_ := set (set $defaults.backup "repository" "") "volume" dict -}}
 {{- $defaults = toJson $defaults -}}
